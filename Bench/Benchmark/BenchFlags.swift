@@ -2,7 +2,7 @@ public import Base
 import Linux
 
 extension FlagSet {
-  /// `--dir`, `--keelson` and `--help`, which every benchmark of running servers has.
+  /// Declares `--dir`, `--keelson` and `--help`, which all benchmarks that start servers have.
   public mutating func declareServers() {
     declare(
       "dir", .text, default: "/var/tmp",
@@ -13,20 +13,20 @@ extension FlagSet {
     declare("help", letter: "h", .boolean, help: "show this help")
   }
 
-  /// What `arguments` say; nil where `--help` was all that was asked for, which is then answered.
+  /// Parses the arguments. For `--help`, prints the usage and returns nil.
   public func values(_ arguments: [String]) throws -> FlagValues? {
     let values = try parse(arguments)
     guard values.boolean("help") else { return values }
-    say(usage)
+    printLine(usage)
     return nil
   }
 }
 
 extension FlagValues {
-  /// The number of a flag, from `least` to 1,000,000.
-  public func count(_ name: String, least: Int64) throws -> Int {
-    guard integer(name) >= least, integer(name) <= 1_000_000 else {
-      throw BenchError.usage("--\(name) must be between \(least) and 1000000")
+  /// Returns a flag's value, which must be between `minimum` and 1,000,000.
+  public func count(_ name: String, minimum: Int64) throws -> Int {
+    guard integer(name) >= minimum, integer(name) <= 1_000_000 else {
+      throw BenchError.usage("--\(name) must be between \(minimum) and 1000000")
     }
     return Int(integer(name))
   }
@@ -35,7 +35,7 @@ extension FlagValues {
   public func keelson() throws -> String {
     let given = text("keelson")
     guard given.isEmpty else { return given }
-    let beside = try Machine.executablePath().split(separator: "/").dropLast()
-    return "/" + (beside + ["keelson"]).joined(separator: "/")
+    let directory = try Machine.executablePath().split(separator: "/").dropLast()
+    return "/" + (directory + ["keelson"]).joined(separator: "/")
   }
 }

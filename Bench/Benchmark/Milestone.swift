@@ -1,6 +1,6 @@
 import Synchronization
 
-/// Something that is waited for, with what was seen on the way.
+/// A count that a benchmark waits for, and the progress toward it.
 public final class Milestone: Sendable {
   private let state = Mutex(State())
 
@@ -12,26 +12,26 @@ public final class Milestone: Sendable {
 
   public init() {}
 
-  /// So many of `wanted` are there.
-  public func note(_ count: Int, of wanted: Int) {
+  /// Records the current count, of `target` in total.
+  public func record(_ count: Int, of target: Int) {
     state.withLock { state in
       state.count = count
-      if count == wanted { state.isReached = true }
+      if count == target { state.isReached = true }
     }
   }
 
-  /// One more of `wanted`, counted once.
-  public func note(_ name: String, of wanted: Int) {
+  /// Records one named item, of `target` in total. Duplicates are counted once.
+  public func record(_ name: String, of target: Int) {
     state.withLock { state in
       state.names.insert(name)
       state.count = state.names.count
-      if state.count == wanted { state.isReached = true }
+      if state.count == target { state.isReached = true }
     }
   }
 
-  public func wait(_ what: String, _ cluster: APICluster) async throws {
-    try await cluster.control.wait(pause: .milliseconds(2)) {
-      state.withLock { $0.isReached ? nil : "\($0.count) \(what)" }
+  public func wait(_ description: String, _ cluster: APICluster) async throws {
+    try await cluster.control.wait(interval: .milliseconds(2)) {
+      state.withLock { $0.isReached ? nil : "\($0.count) \(description)" }
     }
   }
 }

@@ -3,10 +3,10 @@ import Benchmark
 
 // Usage: swift build -c release --product keelson && swift run -c release controlbench [flags]
 //
-// Starts a store of three members, a controller-manager, a scheduler and hollow nodes from the
-// built program, and measures how long pods take from being applied to all running. Beside the
-// times stand the recorded ones of Kubernetes 1.33 with raised client limits on a machine of two
-// cores; they were not measured by this program.
+// Starts a store of three members, a controller manager, a scheduler and hollow nodes from the
+// built program, and measures the time from applying pods until all are running. Each time is shown
+// with the recorded one of Kubernetes 1.33 (two cores, raised client limits), which this program
+// does not measure.
 //
 // Then each further kind of workload gets a fresh cluster with an API server. To compare
 // Keelson with Kubernetes in one run, use Bench/costbench/run.
@@ -19,7 +19,7 @@ enum ControlBench {
     runBenchmark("controlbench", run)
   }
 
-  /// Not on the main actor: what runs on the loop must not inherit it.
+  /// Nonisolated, so that tasks on the event loop do not inherit the main actor.
   private nonisolated static func run(_ arguments: [String]) throws -> Int32 {
     guard let plan = try BenchPlan(arguments) else { return 0 }
     var status: Int32 = 0
@@ -37,7 +37,8 @@ enum ControlBench {
   private nonisolated static func measureScale(_ plan: BenchPlan) throws -> Int32 {
     var large = plan.control
     large.nodes = plan.scaleNodes
-    let control = try ControlPlane(large, folder: try large.makeFolder("controlbench"), members: 3)
+    let control = try ControlPlane(
+      large, directory: try large.makeDirectory("controlbench"), members: 3)
     return try control.measure { loop in
       try await ScaleMeasurement(control, loop: loop).run(pods: plan.scalePods)
     }
@@ -60,14 +61,14 @@ enum ControlBench {
   private nonisolated static func measurePods(_ plan: BenchPlan) throws -> Int32 {
     guard plan.control.pods + plan.control.replicas > 0 else { return 0 }
     let control = try ControlPlane(
-      plan.control, folder: try plan.control.makeFolder("controlbench"), members: 3)
+      plan.control, directory: try plan.control.makeDirectory("controlbench"), members: 3)
     return try control.measure { loop in
       try await Measurement(plan, control, loop: loop).run()
     }
   }
 }
 
-/// What the command line asks for.
+/// The command-line options of the benchmark.
 struct BenchPlan: Sendable {
   enum Part: String {
     case workloads, planner, scale
@@ -78,9 +79,9 @@ struct BenchPlan: Sendable {
   let scalePods: Int
   let control: ControlPlanePlan
   let writers: Int
-  let workloads: [(Workload, size: Int)]
+  let workloads: [(ControlBenchWorkload, size: Int)]
 
-  /// Nil where `--help` was all that was asked for.
+  /// Returns nil for `--help`.
   init?(_ arguments: [String]) throws {
     var flags = FlagSet(command: "controlbench")
     flags.declare(
@@ -96,7 +97,7 @@ struct BenchPlan: Sendable {
     flags.declare(
       "writers", .integer, default: "8",
       help: "number of concurrent clients that create pods and Jobs")
-    for workload in Workload.allCases {
+    for workload in ControlBenchWorkload.allCases {
       flags.declare(
         workload.rawValue, .integer, default: String(workload.size.usual),
         help: "number of \(workload.size.meaning); 0 skips this measurement")
@@ -109,10 +110,12 @@ struct BenchPlan: Sendable {
       }
       return part
     }
-    scaleNodes = try values.count("scale-nodes", least: 1)
-    scalePods = try values.count("scale-pods", least: 10)
-    writers = try values.count("writers", least: 1)
-    workloads = try Workload.allCases.map { ($0, try values.count($0.rawValue, least: 0)) }
+    scaleNodes = try values.count("scale-nodes", minimum: 1)
+    scalePods = try values.count("scale-pods", minimum: 10)
+    writers = try values.count("writers", minimum: 1)
+    workloads = try ControlBenchWorkload.allCases.map {
+      ($0, try values.count($0.rawValue, minimum: 0))
+    }
     control = try ControlPlanePlan(values)
   }
 }

@@ -9,7 +9,8 @@ import ReconcilerKit
 import Registry
 import StoreClient
 
-/// Writes API objects as an administrator's command does: through the registry, in Txns of its own.
+/// Writes API objects through the registry directly to the store, as an administrator's command
+/// does.
 struct ObjectWriter: Sendable {
   private var client: StoreClient
   private var view: ClusterView
@@ -20,17 +21,17 @@ struct ObjectWriter: Sendable {
     view = ClusterView()
   }
 
-  /// The same, through another client.
+  /// Returns a copy that uses another client.
   func with(_ client: StoreClient) -> ObjectWriter {
     var other = self
     other.client = client
     return other
   }
 
-  /// The view that admission needs: the namespace as it stands.
-  mutating func take(namespace name: String) async throws {
+  /// Loads a namespace into the view, because admission needs it.
+  mutating func load(namespace name: String) async throws {
     guard let namespace = try await read(ObjectKey(.namespace, name: name)) else {
-      throw BenchError.refused("namespace \(name) does not exist")
+      throw BenchError.checkFailed("namespace \(name) does not exist")
     }
     _ = view.put(namespace)
   }
@@ -38,14 +39,14 @@ struct ObjectWriter: Sendable {
   func read(_ key: ObjectKey) async throws -> StoredObject? {
     guard let entry = try await client.get(StoreKey.object(key).bytes) else { return nil }
     guard let object = try JSONValue(parsing: entry.value).object else {
-      throw BenchError.refused("\(key.name) is not a JSON object")
+      throw BenchError.checkFailed("\(key.name) is not a JSON object")
     }
     return StoredObject(
       key: .object(key), json: object, createRevision: entry.createRevision,
       modRevision: entry.modRevision)
   }
 
-  /// The revision of the write.
+  /// Performs the write and returns its revision.
   @discardableResult
   func write(_ intent: Intent) async throws -> Int64 {
     var context = PlanContext(
@@ -69,15 +70,15 @@ struct ObjectWriter: Sendable {
         RequestOp(request: .deleteRange(DeleteRangeRequest(key: key.bytes)))
       }
     }
-    let answer = try await client.txn(request)
-    guard answer.succeeded else {
-      throw BenchError.refused("the store rejected the write \(intent)")
+    let response = try await client.txn(request)
+    guard response.succeeded else {
+      throw BenchError.checkFailed("the store rejected the write \(intent)")
     }
-    return answer.header?.revision ?? 0
+    return response.header?.revision ?? 0
   }
 }
 
-/// What is applied.
+/// The manifests of the objects that the benchmark applies.
 enum BenchObjects {
   static func namespace(_ name: String) throws -> JSONObject {
     try object(#"{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"\#(name)"}}"#)
@@ -111,7 +112,7 @@ enum BenchObjects {
 
   private static func object(_ text: String) throws -> JSONObject {
     guard let object = try JSONValue(parsing: Bytes(text)).object else {
-      throw BenchError.refused("a manifest is not a JSON object")
+      throw BenchError.checkFailed("a manifest is not a JSON object")
     }
     return object
   }

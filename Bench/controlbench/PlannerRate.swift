@@ -6,39 +6,41 @@ import Objects
 import ReconcilerKit
 import Reconcilers
 
-/// Times the scheduler's pure part: its index follows new pods, plans them, and follows the binds.
+/// Times the scheduling algorithm without I/O: indexing new pods, planning them and indexing the
+/// binds.
 struct PlannerRate {
-  /// A template says which other pods the pods of a run take into account.
+  /// The scheduling constraints of the pods in a run.
   enum Template: String, CaseIterable {
     case plain = "no constraints"
     case spread = "zone topology spread"
-    case apart = "pod anti-affinity"
+    case antiAffinity = "pod anti-affinity"
   }
 
   private let scheduler = Scheduler()
   private var view = ClusterView()
   private var context = PlanContext(now: Machine.wallTime(), random: PRNG(seed: 1))
   private var revision: Int64 = 0
-  private var spent = Duration.zero
+  private var elapsed = Duration.zero
 
   private static let podsPerPlan = 500
 
-  /// Prints the time for a pod on a tenth of the nodes and on all. Returns whether all were placed.
+  /// Prints the time per pod with a tenth of the nodes and with all. Returns whether all pods were
+  /// scheduled.
   static func report(nodes: Int, pods: Int) throws -> Bool {
-    say("scheduling algorithm only, with all pods from one template")
-    var isRight = true
+    printLine("scheduling algorithm only, with all pods from one template")
+    var hasPassed = true
     for template in Template.allCases {
       for share in [10, 1] {
         let (nodes, pods) = (max(1, nodes / share), max(1, pods / share))
         var rate = try PlannerRate(nodes: nodes)
-        isRight = try rate.place(pods, of: template) && isRight
-        let each = seconds(rate.spent) / Double(pods)
-        say(
+        hasPassed = try rate.schedule(pods, of: template) && hasPassed
+        let perPod = seconds(rate.elapsed) / Double(pods)
+        printLine(
           "  \(padded(template.rawValue, 20)) \(pods) pods on \(nodes) nodes: "
-            + "\(decimal(each * 1e6, 1)) us per pod, \(Int(1 / each)) pods/s")
+            + "\(decimal(perPod * 1e6, 1)) us per pod, \(Int(1 / perPod)) pods/s")
       }
     }
-    return isRight
+    return hasPassed
   }
 
   private init(nodes: Int) throws {
@@ -54,10 +56,10 @@ struct PlannerRate {
       ]
       put(ObjectKey(.node, name: "n\(number)"), node.object ?? JSONObject())
     }
-    context.index = scheduler.index(of: view)
+    context.index = scheduler.makeIndex(of: view)
   }
 
-  private mutating func place(_ count: Int, of template: Template) throws -> Bool {
+  private mutating func schedule(_ count: Int, of template: Template) throws -> Bool {
     for first in stride(from: 0, to: count, by: Self.podsPerPlan) {
       for number in first..<min(count, first + Self.podsPerPlan) {
         var pod = try BenchObjects.pod(number, in: "default")
@@ -65,9 +67,9 @@ struct PlannerRate {
         pod.edit("spec") { Self.add(template, to: &$0) }
         put(ObjectKey(.pod, namespace: "default", name: "pod-\(number)"), pod)
       }
-      let began = Machine.now()
+      let start = Machine.now()
       let plan = scheduler.reconcile(.everything, in: view, context: &context)
-      spent += Machine.now() - began
+      elapsed += Machine.now() - start
       for case .bind(let pod, let node) in plan.steps.flatMap(\.intents) {
         var bound = pod.json
         bound.edit("spec") { $0["nodeName"] = .string(node) }
@@ -88,24 +90,24 @@ struct PlannerRate {
           "whenUnsatisfiable": "DoNotSchedule", "labelSelector": selector,
         ]
       ]
-    case .apart:
+    case .antiAffinity:
       let term: JSONValue = ["labelSelector": selector, "topologyKey": "kubernetes.io/hostname"]
-      let wishes: JSONValue = [["weight": 100, "podAffinityTerm": term]]
+      let preferences: JSONValue = [["weight": 100, "podAffinityTerm": term]]
       spec["affinity"] = [
-        "podAntiAffinity": ["preferredDuringSchedulingIgnoredDuringExecution": wishes]
+        "podAntiAffinity": ["preferredDuringSchedulingIgnoredDuringExecution": preferences]
       ]
     }
   }
 
-  /// Only the index's part is timed. The view is the informers'.
+  /// Stores an object. Only the index update is timed, because informers maintain the view.
   private mutating func put(_ key: ObjectKey, _ json: JSONObject) {
     revision += 1
     let object = StoredObject(
       key: .object(key), json: json, createRevision: view[key]?.createRevision ?? revision,
       modRevision: revision)
     let old = view.put(object)
-    let began = Machine.now()
-    context.index?.follow(old: old, new: object, in: view)
-    spent += Machine.now() - began
+    let start = Machine.now()
+    context.index?.update(old: old, new: object, in: view)
+    elapsed += Machine.now() - start
   }
 }

@@ -5,7 +5,7 @@ import JSON
 import Linux
 import StoreClient
 
-/// Follows a namespace's pods by a watch and tells when so many of them run.
+/// Watches a namespace's pods, and signals when a given number of them are ready.
 actor PodTally: LoopActor {
   nonisolated let loop: EventLoop
   private let prefix: Bytes
@@ -19,15 +19,15 @@ actor PodTally: LoopActor {
     prefix = Bytes("/registry/pods/\(namespace)/")
   }
 
-  /// Ends with the task that runs it.
+  /// Watches the pods until the task is cancelled.
   func follow(_ client: StoreClient, from revision: Int64) async {
     var end = prefix.array
     end[end.count - 1] += 1
     let request = WatchCreateRequest(key: prefix, rangeEnd: Bytes(end), startRevision: revision)
     do {
       for try await batch in client.watch(request) {
-        for event in batch.events { try take(event) }
-        settle()
+        for event in batch.events { try apply(event) }
+        resumeIfMet()
       }
     } catch {
       failure = error
@@ -36,7 +36,7 @@ actor PodTally: LoopActor {
     }
   }
 
-  private func take(_ event: EtcdAPI.Event) throws {
+  private func apply(_ event: EtcdAPI.Event) throws {
     guard let entry = event.kv else { return }
     switch event.type {
     case .put:
@@ -56,26 +56,26 @@ actor PodTally: LoopActor {
     }
   }
 
-  private func settle() {
+  private func resumeIfMet() {
     guard let waiter, waiter.isMet(ready.count, present.count) else { return }
     self.waiter = nil
     waiter.1.resume()
   }
 
-  /// Returns once so many pods run and are ready, and no other exists.
+  /// Returns once exactly `count` pods exist and all are ready.
   func wait(forReady count: Int) async throws {
     if let failure { throw failure }
     try await withCheckedThrowingContinuation { continuation in
       waiter = ({ ready, present in ready == count && present == count }, continuation)
-      settle()
+      resumeIfMet()
     }
   }
 
-  /// Gives up what is waited for.
-  func giveUp(_ error: any Error) {
+  /// Fails the pending wait.
+  func fail(_ error: any Error) {
     waiter?.1.resume(throwing: error)
     waiter = nil
   }
 
-  var standing: String { "\(ready.count) of \(present.count) pods are ready" }
+  var progressDescription: String { "\(ready.count) of \(present.count) pods are ready" }
 }

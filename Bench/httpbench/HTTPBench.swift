@@ -5,8 +5,8 @@ import Linux
 
 // Usage: swift run -c release httpbench
 //
-// CPU of one unary gRPC call at the server's end of HTTP/2, without sockets: 256-byte request,
-// 30-byte answer, 16 calls per read.
+// Measures the server's CPU time for one unary gRPC call over HTTP/2, without sockets: a 256-byte
+// request, a 30-byte response and 16 calls per read.
 
 @main
 enum HTTPBench {
@@ -14,7 +14,7 @@ enum HTTPBench {
     for style in RequestStyle.allCases {
       var best = Double.infinity
       for _ in 0..<7 { best = min(best, measure(style)) }
-      say("\(style.rawValue): \(Int(best)) ns per call")
+      printLine("\(style.rawValue): \(Int(best)) ns per call")
     }
   }
 
@@ -24,7 +24,7 @@ enum HTTPBench {
     case deadline = "indexed header fields and a new grpc-timeout per call (Go with deadlines)"
   }
 
-  /// Reads of many calls each, as one client would send them.
+  /// Returns the bytes that one client would send, as socket reads of many calls each.
   static func requests(_ style: RequestStyle, reads: Int, calls: Int) -> [Bytes] {
     var client = BlockWriter(style: style)
     let message = Bytes([0, 0, 0, 1, 0] + [UInt8](repeating: 7, count: 256))
@@ -39,14 +39,14 @@ enum HTTPBench {
     }
   }
 
-  /// Header blocks of one client after another.
+  /// Encodes the consecutive header blocks of one client.
   struct BlockWriter {
     let style: RequestStyle
     private let fields = GRPCRequest.headers(
       path: "/etcdserverpb.KV/Put", authority: "127.0.0.1:2379", scheme: "http")
-    /// Fields stored since the whole section was; it is stored again before its indices need two
-    /// bytes.
-    private var newer: Int?
+    /// The fields added to the HPACK table since all headers were stored. They are stored again
+    /// before their indexes need two bytes.
+    private var newerFields: Int?
 
     init(style: RequestStyle) {
       self.style = style
@@ -55,16 +55,16 @@ enum HTTPBench {
     mutating func next() -> Bytes {
       if style == .literal { return HPACKEncoder.encode(fields) }
       var block = ByteBuffer()
-      guard let newer, newer < 30 else {
+      guard let newerFields, newerFields < 30 else {
         for field in fields { store(field, in: &block) }
-        self.newer = 0
+        self.newerFields = 0
         return block.take()
       }
-      // The last field stored has index 62, the first one that and five.
-      for place in 0..<6 { block.write(UInt8(0x80 + 62 + newer + 5 - place)) }
+      // The last field stored has index 62, and the first has index 67.
+      for position in 0..<6 { block.write(UInt8(0x80 + 62 + newerFields + 5 - position)) }
       if style == .deadline {
-        store(HeaderField("grpc-timeout", Bytes("\(4_000_000 + newer)u")), in: &block)
-        self.newer = newer + 1
+        store(HeaderField("grpc-timeout", Bytes("\(4_000_000 + newerFields)u")), in: &block)
+        self.newerFields = newerFields + 1
       }
       return block.take()
     }
@@ -89,7 +89,7 @@ enum HTTPBench {
     buffer.write(payload)
   }
 
-  /// Nanoseconds of this thread's CPU per call.
+  /// Returns this thread's CPU time per call, in nanoseconds.
   static func measure(_ style: RequestStyle) -> Double {
     let input = requests(style, reads: 2000, calls: 16)
     var connection = HTTP2Connection(role: .server)
@@ -99,10 +99,10 @@ enum HTTPBench {
     frame(4, 0, 0, Bytes(), into: &start)
     frame(8, 0, 0, Bytes([0x7F, 0, 0, 0]), into: &start)
     connection.receive(start.take(), into: &events)
-    let answer = Bytes([UInt8](repeating: 7, count: 30))
+    let response = Bytes([UInt8](repeating: 7, count: 30))
     var messages: [Bytes] = []
     var served = 0
-    let begin = Machine.threadCPUTime()
+    let startTime = Machine.threadCPUTime()
     for read in input {
       connection.receive(read, into: &events)
       for event in events {
@@ -118,7 +118,7 @@ enum HTTPBench {
             try reader.receive(bytes, into: &messages)
           } catch { preconditionFailure(error.message) }
           messages.removeAll(keepingCapacity: true)
-          connection.sendAnswer(stream: stream, answer)
+          connection.sendUnaryResponse(stream: stream, response)
         case .failed(let error): preconditionFailure("\(error)")
         case .oversizedHeaders, .trailers, .reset, .writable, .pong, .goAway: break
         }
@@ -126,7 +126,7 @@ enum HTTPBench {
       events.removeAll(keepingCapacity: true)
       while connection.takeOutput(into: &events) != nil {}
     }
-    let spent = Machine.threadCPUTime() - begin
+    let spent = Machine.threadCPUTime() - startTime
     precondition(served == 2000 * 16)
     return Double(spent.nanoseconds) / Double(2000 * 16)
   }

@@ -5,29 +5,30 @@ import Linux
 // Usage: swift build -c release --product keelson && swift run -c release netbench [flags]
 //
 // Measures `keelson proxy` and `keelson dns` on a store of one member, without TLS. It needs root.
-// Network policies are measured on a whole cluster of `keelson up`, which needs runc and busybox.
-// Each part runs in network, mount and process namespaces of its own, and foreign tools check what
-// was measured. If this kernel has no IPVS, that part can run under Debian's:
+// Network policies are measured on a full cluster of `keelson up`, which needs runc and busybox.
+// Each part runs in its own network, mount and process namespaces, and third-party tools verify the
+// results. If this kernel has no IPVS, that part can run under Debian's kernel:
 //
 //     Tests/EndToEnd/network/second_kernel.py .build/release/netbench --parts ipvs
 
 @main
 enum NetBench {
-  /// Names the part for the copy of this program that runs within the namespaces.
+  /// The variables that pass the part and the directory to the copy of this program inside the
+  /// namespaces.
   private static let partVariable = "NETBENCH_PART"
-  private static let folderVariable = "NETBENCH_FOLDER"
+  private static let directoryVariable = "NETBENCH_FOLDER"
 
   static func main() {
     runBenchmark("netbench", run)
   }
 
-  /// Not on the main actor: what runs on the loop must not inherit it.
+  /// Nonisolated, so that tasks on the event loop do not inherit the main actor.
   private nonisolated static func run(_ arguments: [String]) throws -> Int32 {
     guard let plan = try BenchPlan(arguments) else { return 0 }
-    guard Machine.processID == 1, let folder = Machine.environmentValue(folderVariable),
+    guard Machine.processID == 1, let directory = Machine.environmentValue(directoryVariable),
       let part = Machine.environmentValue(partVariable).flatMap(BenchPlan.Part.init)
     else { return try runIsolated(plan, arguments) }
-    let node = try BenchNode(plan, folder: folder)
+    let node = try BenchNode(plan, directory: directory)
     switch part {
     case .nftables: try NFTablesCosts(node: node).measure()
     case .ipvs: try IPVSCosts(node: node).measure()
@@ -38,7 +39,8 @@ enum NetBench {
     return 0
   }
 
-  /// A part is the first process of its namespaces, so all that it starts or makes ends with it.
+  /// Runs each part as the first process of new namespaces, so that everything it creates ends with
+  /// it.
   private nonisolated static func runIsolated(
     _ plan: BenchPlan, _ arguments: [String]
   ) throws -> Int32 {
@@ -51,14 +53,14 @@ enum NetBench {
         try Tool.unshare.path(),
         ["--net", "--pid", "--mount-proc", "--kill-child", try Machine.executablePath()] + arguments
       )
-      let folder = try ServerGroup.makeFolder("netbench", in: plan.parent)
+      let directory = try ServerGroup.makeDirectory("netbench", in: plan.parent)
       copy.environment =
-        Machine.environment + ["\(partVariable)=\(part)", "\(folderVariable)=\(folder)"]
+        Machine.environment + ["\(partVariable)=\(part)", "\(directoryVariable)=\(directory)"]
       copy.descriptors = [nil, 1, 2]
       copy.deathSignal = .kill
       let status = try Process.spawn(copy).wait().shellCode
       guard status == 0 else { return status }
-      try Files.removeTree(folder)
+      try Files.removeTree(directory)
     }
     return 0
   }
@@ -77,7 +79,7 @@ struct BenchPlan {
     case nftables, throughput, dns, policies, ipvs
   }
 
-  /// Fails if `--help` was all that was asked for.
+  /// Returns nil for `--help`.
   init?(_ arguments: [String]) throws {
     var flags = FlagSet(command: "netbench")
     flags.declare(
@@ -100,9 +102,9 @@ struct BenchPlan {
       }
       return part
     }
-    services = try values.count("services", least: 10)
-    changes = try values.count("changes", least: 1)
-    seconds = try values.count("seconds", least: 1)
+    services = try values.count("services", minimum: 10)
+    changes = try values.count("changes", minimum: 1)
+    seconds = try values.count("seconds", minimum: 1)
     keelson = try values.keelson()
     parent = values.text("dir")
   }

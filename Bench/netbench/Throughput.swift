@@ -3,29 +3,30 @@ import Benchmark
 import JSON
 import Linux
 
-/// Compares one TCP stream from pod to pod with the same stream through a Service of a full table.
+/// Compares a direct TCP stream between pods with the same stream through a Service in a full
+/// table.
 struct Throughput {
   let node: BenchNode
-  /// With both ends on one core, the rate tells CPU time and not where the scheduler has put them.
+  /// Whether both ends run on one core, so that the rate reflects CPU time and not CPU placement.
   var sharesCore = false
 
   private static let rounds = 3
 
   func measure() throws {
-    var service = try node.fill(node.plan.services)[0]
+    var service = try node.createServices(node.plan.services)[0]
     try addPod("server", at: service.pods[0])
     try addPod("client", at: service.pods[1])
     service.pods = [service.pods[0]]
     try node.write([service.slice])
     _ = try node.startProxy(mode: "auto")
 
-    // The two take turns, so that a busy moment of the machine does not hit one alone.
+    // Alternate between both cases, so that a load spike on the machine affects both.
     let rates = try (0..<Self.rounds).map { _ in
       try (direct: rate(to: service.backends[0]), served: rate(to: service.frontend))
     }
     let direct = rates.map(\.direct).sorted()[Self.rounds / 2]
     let served = rates.map(\.served).sorted()[Self.rounds / 2]
-    say("throughput: iperf3 from pod to pod, the median of \(Self.rounds) runs")
+    printLine("throughput: iperf3 from pod to pod, the median of \(Self.rounds) runs")
     var table = Table(["destination", "Gbit/s", "ratio"])
     for (name, rate) in [("pod IP", direct), ("one of \(node.plan.services) Services", served)] {
       table.add([name, decimal(rate / 1e9), decimal(rate / direct)])
@@ -33,7 +34,7 @@ struct Throughput {
     table.show()
   }
 
-  /// Makes a namespace behind a routed pair of veths, as the agent does for a pod.
+  /// Creates a network namespace with a routed veth pair, as the agent does for a pod.
   private func addPod(_ name: String, at address: IPv4Address) throws {
     let commands = [
       "netns add \(name)", "link add \(name) up type veth peer name eth0 netns \(name)",
@@ -44,7 +45,7 @@ struct Throughput {
     for command in commands { try node.run(.ip, command) }
   }
 
-  /// Returns the bits that the server has received in a second.
+  /// Returns the bits per second that the server received.
   func rate(to target: IPEndpoint) throws -> Double {
     let iperf = try Tool.iperf3.path()
     let pinning = sharesCore ? ["taskset", "--cpu-list", "0"] : []
@@ -60,7 +61,7 @@ struct Throughput {
       "--time=\(node.plan.seconds)", "--json")
     let received = try JSONValue(parsing: report)["end"]?["sum_received"]
     guard case .number(let number) = received?["bits_per_second"], let rate = number.double else {
-      throw BenchError.refused("the iperf3 report contains no throughput: \(report)")
+      throw BenchError.checkFailed("the iperf3 report contains no throughput: \(report)")
     }
     _ = try server.wait()
     return rate

@@ -16,7 +16,7 @@ import Testing
     harness.send("POST", "/api/v1/namespaces", body: ["metadata": ["name": "team"]]).expect(201)
   }
 
-  /// Begins all requests before the store has responded to any.
+  /// Starts all requests before the store has responded to any.
   private func burst(
     _ count: Int, _ begin: (APIHarnessServer, String) -> RequestID
   ) -> (codes: [Int], transactions: Int) {
@@ -31,12 +31,14 @@ import Testing
     for server in servers { server.holds = { _ in false } }
     for server in servers { server.release() }
     return (
-      requests.compactMap { $0.server.answers[$0.id]?.code },
+      requests.compactMap { $0.server.responses[$0.id]?.code },
       servers.flatMap(\.calls).count(where: isTxn) - before
     )
   }
 
-  @Test(arguments: [1, 3]) func `fill a quota exactly, with few retries`(servers: Int) {
+  @Test(arguments: [1, 3]) func `concurrent creates fill a quota exactly, with few retries`(
+    servers: Int
+  ) {
     for _ in 1..<servers { harness.startServer() }
     let hard: JSONValue = ["configmaps": "110"]
     harness.send("POST", quota, body: ["metadata": ["name": "q"], "spec": ["hard": hard]])
@@ -50,7 +52,7 @@ import Testing
     #expect(harness.send("GET", "\(quota)/q").json["status"]?["used"] == hard)
   }
 
-  @Test func `to one object all succeed, with few retries`() {
+  @Test func `concurrent writes to one object all succeed, with few retries`() {
     harness.send("POST", maps, body: ["metadata": ["name": "m"]]).expect(201)
     let result = burst(120) {
       $0.begin("PATCH", "\(maps)/m", fields: merge, body: ["data": ["last": .string($1)]])

@@ -3,8 +3,8 @@ import Testing
 
 @testable import APIServerCore
 
-/// Kubernetes' ServiceAccount admission waits for the account `default`, which comes soon after its
-/// namespace, and for nothing else.
+/// Kubernetes' ServiceAccount admission waits only for the account `default`, which is created soon
+/// after its namespace.
 @Suite struct `A pod in a new namespace` {
   private func harness() -> APIHarness {
     var settings = APISettings()
@@ -26,29 +26,29 @@ import Testing
 
   private let path = "/api/v1/namespaces/w/pods"
 
-  @Test func `waits for the namespace's account`() {
+  @Test func `pod creation waits for the default service account`() {
     let harness = harness()
     let id = harness.begin("POST", path, body: pod())
-    #expect(harness.server.answers[id] == nil)
+    #expect(harness.server.responses[id] == nil)
     harness.send(
       "POST", "/api/v1/namespaces/w/serviceaccounts",
       body: ["apiVersion": "v1", "kind": "ServiceAccount", "metadata": ["name": "default"]])
-    #expect(harness.server.answers[id]?.code == 201)
+    #expect(harness.server.responses[id]?.code == 201)
   }
 
-  @Test func `is refused when the account does not come`() {
+  @Test func `the pod is rejected if the account is not created in time`() {
     let harness = harness()
     let id = harness.begin("POST", path, body: pod())
-    harness.pass(.seconds(2))
-    let answer = harness.server.answers[id]
-    #expect(answer?.code == 403)
+    harness.advance(.seconds(2))
+    let response = harness.server.responses[id]
+    #expect(response?.code == 403)
     #expect(
-      answer?.json["message"]?.string
+      response?.json["message"]?.string
         == "pods \"p\" is forbidden: error looking up service account w/default: serviceaccount "
         + "\"default\" not found")
   }
 
-  @Test func `waits for no other account, and not without a namespace`() {
+  @Test func `pod creation does not wait for another account or a missing namespace`() {
     let harness = harness()
     #expect(harness.send("POST", path, body: pod(account: "robot")).code == 403)
     #expect(harness.send("POST", "/api/v1/namespaces/none/pods", body: pod()).code == 404)

@@ -6,10 +6,10 @@ import Testing
 
 @testable import APIServerCore
 
-/// Expected codes, reasons and texts: answers of kube-apiserver 1.33.13.
+/// The expected codes, reasons and messages are those of kube-apiserver 1.33.13.
 @Suite struct `Patches` {
   private let maps = "/api/v1/namespaces/v/configmaps"
-  private static let whole = "the whole object as JSON"
+  private static let objectPlaceholder = "the whole object as JSON"
 
   private func harness() -> APIHarness {
     let harness = APIHarness()
@@ -27,14 +27,14 @@ import Testing
       fields: ["content-type": Bytes(type)], body: Bytes(text))
     request.certificate = .administrator
     let id = harness.server.begin(request)
-    return harness.server.answers[id] ?? APIResponse(StatusCode(rawValue: 599))
+    return harness.server.responses[id] ?? APIResponse(StatusCode(rawValue: 599))
   }
 
   private static let merge = "application/merge-patch+json"
   private static let json = "application/json-patch+json"
   private static let strategic = "application/strategic-merge-patch+json"
 
-  @Test func `each kind of patch changes what it says`() {
+  @Test func `each patch type applies its changes`() {
     let harness = harness()
     let merged = patch(harness, Self.merge, #"{"data":{"a":null,"b":"2"}}"#)
     #expect(merged.code == 200 && merged.json["data"] == ["b": "2"])
@@ -60,7 +60,7 @@ import Testing
     #expect(harness.store.revision == revision)
   }
 
-  @Test func `a patch is made again where somebody else was first`() {
+  @Test func `a patch is retried after a concurrent write`() {
     let harness = harness()
     var isFirst = true
     let path = "\(maps)/pt"
@@ -79,7 +79,7 @@ import Testing
     #expect(mine.json["data"] == ["a": "1", "other": "1", "mine": "1"])
   }
 
-  @Test func `a version in a patch is a precondition`() {
+  @Test func `a resourceVersion in a patch is a precondition`() {
     let harness = harness()
     let stale = patch(
       harness, Self.merge, #"{"metadata":{"resourceVersion":"1"},"data":{"a":"2"}}"#)
@@ -104,35 +104,37 @@ import Testing
       "error decoding patch: json: cannot unmarshal object into Go value of type []handlers.jsonPatchOp"
     ),
   ])
-  func `a body that is no patch is told`(type: String, text: String, message: String) {
-    let answer = patch(harness(), type, text)
-    #expect(answer.code == 400 && answer.json["reason"] == "BadRequest")
-    #expect(answer.json["message"]?.string == message)
+  func `a body that is not a valid patch is rejected with Go's message`(
+    type: String, text: String, message: String
+  ) {
+    let response = patch(harness(), type, text)
+    #expect(response.code == 400 && response.json["reason"] == "BadRequest")
+    #expect(response.json["message"]?.string == message)
   }
 
   @Test(arguments: [
     #"[{"op":"zap","path":"/a"}]"#, #"[{"op":"test","path":"/data/a","value":"2"}]"#,
     #"[{"op":"replace","path":"/zz/a","value":"2"}]"#,
   ])
-  func `a JSON patch that does not fit is refused without a reason`(text: String) {
-    let answer = patch(harness(), Self.json, text)
-    #expect(answer.code == 422 && answer.json["reason"] == "Invalid")
+  func `a JSON patch that cannot be applied is rejected without a reason`(text: String) {
+    let response = patch(harness(), Self.json, text)
+    #expect(response.code == 422 && response.json["reason"] == "Invalid")
     #expect(
-      answer.json["message"] == "the server rejected our request due to an error in our request")
+      response.json["message"] == "the server rejected our request due to an error in our request")
   }
 
-  @Test func `a JSON patch has a bound`() {
+  @Test func `a JSON patch with too many operations is rejected`() {
     let operations = Array(
       repeating: #"{"op":"test","path":"/data/a","value":"1"}"#, count: 10_001)
-    let answer = patch(harness(), Self.json, "[\(operations.joined(separator: ","))]")
-    #expect(answer.code == 413 && answer.json["reason"] == "RequestEntityTooLarge")
+    let response = patch(harness(), Self.json, "[\(operations.joined(separator: ","))]")
+    #expect(response.code == 413 && response.json["reason"] == "RequestEntityTooLarge")
     #expect(
-      answer.json["message"] == """
+      response.json["message"] == """
         Request entity too large: The allowed maximum operations in a JSON patch is 10000, got 10001
         """)
   }
 
-  @Test func `what a patch may not make is told with the path patch`() {
+  @Test func `an invalid patch result is reported with the field path patch`() {
     let harness = harness()
     let unknown = patch(
       harness, Self.merge, #"{"zz":1}"#, query: "?fieldValidation=Strict")
@@ -149,7 +151,7 @@ import Testing
       version.json["details"]?["causes"]?[0]?["message"]?.string?.hasSuffix(
         "}\": no kind \"ConfigMap\" is registered for version \"v9\" in scheme "
           + "\"pkg/api/legacyscheme/scheme.go:30\"") == true)
-    // The object is a Secret now, and `1` is no base64.
+    // The object is now a Secret, and `1` is not valid Base64.
     let kind = patch(harness, Self.merge, #"{"kind":"Secret"}"#)
     #expect(kind.code == 422)
     #expect(
@@ -161,7 +163,7 @@ import Testing
     #expect(warned.json["zz"] == nil)
   }
 
-  @Test func `strategic merge knows the keys of lists`() {
+  @Test func `a strategic merge patch merges lists by their keys`() {
     let harness = harness()
     let pods = "/api/v1/namespaces/v/pods"
     harness.send(
@@ -190,7 +192,7 @@ import Testing
       directive.json["message"] == "unknown patch type: zz in map: map[$patch:zz name:c]")
   }
 
-  @Test func `a patch is of what is there, in a type that is known`() {
+  @Test func `a patch requires an existing object and a supported content type`() {
     let harness = harness()
     let none = patch(harness, Self.merge, "{}", "\(maps)/none")
     #expect(none.code == 404 && none.json["message"] == "configmaps \"none\" not found")
@@ -210,10 +212,12 @@ import Testing
     #expect(renamed.code == 400)
   }
 
-  @Test func `only the status is patched below status, and all else above it`() throws {
+  @Test func `the status subresource patches only the status, and the object all other fields`()
+    throws
+  {
     let harness = harness()
     let deployments = "/apis/apps/v1/namespaces/v/deployments"
-    let made = harness.send(
+    let created = harness.send(
       "POST", deployments,
       body: [
         "metadata": ["name": "web"],
@@ -226,7 +230,7 @@ import Testing
         ],
         "status": ["replicas": 7],
       ])
-    #expect(made.code == 201 && made.json["status"]?["replicas"] == nil)
+    #expect(created.code == 201 && created.json["status"]?["replicas"] == nil)
     let both = #"{"spec":{"replicas":3},"status":{"replicas":1}}"#
     let above = patch(harness, Self.merge, both, "\(deployments)/web")
     #expect(above.json["spec"]?["replicas"] == 3 && above.json["status"]?["replicas"] == nil)
@@ -239,7 +243,7 @@ import Testing
     #expect(harness.send("PUT", "\(maps)/pt/status", body: [:]).code == 404)
   }
 
-  @Test func `a scale speaks of replicas alone`() {
+  @Test func `the scale subresource changes only the replicas`() {
     let harness = harness()
     let sets = "/apis/apps/v1/namespaces/v/replicasets"
     harness.send(
@@ -260,16 +264,17 @@ import Testing
     #expect(scaled.json["spec"] == ["replicas": 4])
     #expect(scaled.json["status"] == ["replicas": 0, "selector": "app=web"])
     #expect(scaled.json["metadata"]?["managedFields"] == nil)
-    // As it was read, without a content type: `kubectl scale --current-replicas`.
+    // Sends the Scale as it was read, without a content type, like `kubectl scale
+    // --current-replicas`.
     var request = APIRequest(
       method: "PUT", target: "\(sets)/rs/scale",
       body: Bytes(scaled.json.with("spec", ["replicas": 1]).text()))
     request.certificate = .administrator
     let put = harness.server.begin(request)
-    #expect(harness.server.answers[put]?.code == 200)
+    #expect(harness.server.responses[put]?.code == 200)
     #expect(harness.send("GET", "\(sets)/rs").json["spec"]?["replicas"] == 1)
     let stale = harness.server.begin(request)
-    #expect(harness.server.answers[stale]?.code == 409)
+    #expect(harness.server.responses[stale]?.code == 409)
     let negative = patch(harness, Self.merge, #"{"spec":{"replicas":-1}}"#, "\(sets)/rs/scale")
     #expect(negative.code == 422)
     #expect(
@@ -281,17 +286,17 @@ import Testing
 
   private static let apply = "application/apply-patch+yaml"
 
-  @Test func `apply makes, changes and leaves alone`() {
+  @Test func `apply creates an object, updates it, and skips a no-op`() {
     let harness = harness()
     let path = "\(maps)/ap"
     let yaml = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ap\ndata:\n  a: '1'\n"
-    let made = patch(harness, Self.apply, yaml, path, query: "?fieldManager=m1")
-    #expect(made.code == 201 && made.json["data"] == ["a": "1"])
-    let entry = made.json["metadata"]?["managedFields"]?[0]
+    let created = patch(harness, Self.apply, yaml, path, query: "?fieldManager=m1")
+    #expect(created.code == 201 && created.json["data"] == ["a": "1"])
+    let entry = created.json["metadata"]?["managedFields"]?[0]
     #expect(entry?["manager"] == "m1" && entry?["operation"] == "Apply")
     let revision = harness.store.revision
     let same = patch(harness, Self.apply, yaml, path, query: "?fieldManager=m1")
-    #expect(same.code == 200 && same.json == made.json && harness.store.revision == revision)
+    #expect(same.code == 200 && same.json == created.json && harness.store.revision == revision)
     let other = yaml.replacing("'1'", with: "'2'")
     let conflict = patch(harness, Self.apply, other, path, query: "?fieldManager=m2&force=false")
     #expect(conflict.code == 409 && conflict.json["reason"] == "Conflict")
@@ -340,13 +345,15 @@ import Testing
     ),
     ("?fieldManager=m", "a: [", 400, ""),
   ])
-  func `what apply refuses`(query: String, text: String, code: Int, message: String) {
-    let answer = patch(harness(), Self.apply, text, query: query)
-    #expect(answer.code == code, "\(answer.body)")
-    if !message.isEmpty { #expect(answer.json["message"]?.string == message) }
+  func `invalid apply requests are rejected`(
+    query: String, text: String, code: Int, message: String
+  ) {
+    let response = patch(harness(), Self.apply, text, query: query)
+    #expect(response.code == code, "\(response.body)")
+    if !message.isEmpty { #expect(response.json["message"]?.string == message) }
   }
 
-  @Test func `a scale is applied by its own manager`() {
+  @Test func `applying a Scale records its own field manager`() {
     let harness = harness()
     let sets = "/apis/apps/v1/namespaces/v/replicasets"
     harness.send(
@@ -375,7 +382,7 @@ import Testing
     #expect(mine?["fieldsV1"] == ["f:spec": ["f:replicas": [:]]])
   }
 
-  @Test func `finalizers go, and with the last one the object`() {
+  @Test func `removing the last finalizer deletes the object`() {
     let harness = harness()
     patch(harness, Self.merge, #"{"metadata":{"finalizers":["e.example/f"]}}"#).expect(200)
     let marked = harness.send("DELETE", "\(maps)/pt")
@@ -396,7 +403,7 @@ import Testing
     #expect(
       added.json["details"]?["causes"]?.array?.map { $0["message"]?.string }
         == [message, message])
-    // Who says that it is not being deleted is not heard.
+    // A patch cannot remove the deletion timestamp.
     patch(harness, Self.merge, #"{"metadata":{"deletionTimestamp":null}}"#).expect(200)
     let last = patch(harness, Self.merge, #"{"metadata":{"finalizers":null}}"#)
     #expect(last.code == 200 && last.json["metadata"]?["name"] == "pt")

@@ -6,8 +6,8 @@ import Testing
 
 @testable import APIServerCore
 
-/// Expected codes, reasons and texts: answers of kube-apiserver 1.33.13.
-@Suite struct `What is done with pods` {
+/// The expected codes, reasons and messages are those of kube-apiserver 1.33.13.
+@Suite struct `Pod binding, eviction and deletion` {
   private let pods = "/api/v1/namespaces/v/pods"
   private let budgets = "/apis/policy/v1/namespaces/v/poddisruptionbudgets"
 
@@ -46,7 +46,7 @@ import Testing
 
   // MARK: - Binding
 
-  @Test func `a pod is bound once`() {
+  @Test func `a pod can be bound only once`() {
     let harness = harness()
     let bound = harness.send("POST", "\(pods)/up/binding", body: binding("up"))
     #expect(bound.code == 201 && bound.json["status"] == "Success")
@@ -60,7 +60,7 @@ import Testing
     #expect(again.json["details"] == ["name": "up", "kind": "pods/binding"])
   }
 
-  @Test func `the older path binds the pod that the body names`() {
+  @Test func `the legacy bindings path binds the pod that the body names`() {
     let harness = harness()
     let path = "/api/v1/namespaces/v/bindings"
     #expect(harness.send("POST", path, body: binding("none")).code == 404)
@@ -71,20 +71,20 @@ import Testing
     #expect(harness.send("POST", "/api/v1/bindings", body: binding("up")).code == 405)
   }
 
-  @Test func `a pod is bound to nodes alone`() {
-    let answer = harness().send("POST", "\(pods)/up/binding", body: binding("up", kind: "X"))
-    #expect(answer.code == 500 && answer.json["reason"] == nil)
+  @Test func `a pod can be bound only to a node`() {
+    let response = harness().send("POST", "\(pods)/up/binding", body: binding("up", kind: "X"))
+    #expect(response.code == 500 && response.json["reason"] == nil)
     #expect(
-      answer.json["message"]
+      response.json["message"]
         == #"target.kind: Unsupported value: "X": supported values: "Node", "<empty>""#)
   }
 
   // MARK: - Eviction
 
-  @Test func `a pod without a budget is evicted as it is deleted`() {
+  @Test func `evicting a pod without a budget deletes it`() {
     let harness = harness(bound: true)
-    let tried = evict(harness, query: "?dryRun=All")
-    #expect(tried.code == 201)
+    let dryRun = evict(harness, query: "?dryRun=All")
+    #expect(dryRun.code == 201)
     #expect(harness.send("GET", "\(pods)/up").json["metadata"]?["deletionTimestamp"] == nil)
     let evicted = evict(harness)
     #expect(evicted.code == 201 && evicted.json["status"] == "Success")
@@ -107,8 +107,8 @@ import Testing
     harness.send("PUT", "\(pods)/\(name)/status", body: running).expect(200)
   }
 
-  /// With the pod running, healthy or not, and the budget's status as given.
-  private func guarded(
+  /// Returns a harness with a running pod, ready or not, and a budget with this status.
+  private func harnessWithBudget(
     _ status: JSONValue, spec: JSONValue = [:], ready: Bool = true
   ) -> APIHarness {
     let harness = harness(bound: true)
@@ -138,15 +138,15 @@ import Testing
     ]
   }
 
-  @Test func `a budget that allows nothing keeps the pod`() {
-    let harness = guarded(status(0))
-    let refused = evict(harness)
-    #expect(refused.code == 429 && refused.json["reason"] == "TooManyRequests")
+  @Test func `a budget that allows no disruption blocks the eviction`() {
+    let harness = harnessWithBudget(status(0))
+    let rejected = evict(harness)
+    #expect(rejected.code == 429 && rejected.json["reason"] == "TooManyRequests")
     #expect(
-      refused.json["message"]
+      rejected.json["message"]
         == "Cannot evict pod as it would violate the pod's disruption budget.")
     #expect(
-      refused.json["details"]?["causes"] == [
+      rejected.json["details"]?["causes"] == [
         [
           "reason": "DisruptionBudget",
           "message": "The disruption budget pdb needs 1 healthy pods and has 1 currently",
@@ -155,21 +155,21 @@ import Testing
     #expect(harness.send("GET", "\(pods)/up").json["metadata"]?["deletionTimestamp"] == nil)
   }
 
-  @Test func `a disruption is spent with the pod`() {
-    let harness = guarded(status(1).with("desiredHealthy", 0))
+  @Test func `an eviction updates the budget in the same revision`() {
+    let harness = harnessWithBudget(status(1).with("desiredHealthy", 0))
     let revision = harness.store.revision
     #expect(evict(harness).code == 201)
     #expect(harness.store.revision == revision + 1)
     let spent = harness.send("GET", "\(budgets)/pdb").json["status"]
     #expect(spent?["disruptionsAllowed"] == 0)
     #expect(spent?["disruptedPods"]?["up"]?.string != nil)
-    // What is on its way out needs no budget any more.
+    // A terminating pod no longer counts against the budget.
     #expect(evict(harness, "up", ["gracePeriodSeconds": 0]).code == 201)
     #expect(harness.send("GET", "\(pods)/up").code == 404)
   }
 
-  @Test func `evictions that come at once take turns at their budget`() {
-    let harness = guarded(status(15))
+  @Test func `concurrent evictions update their budget one at a time`() {
+    let harness = harnessWithBudget(status(15))
     let names = (0..<20).map { "p\($0)" }
     for name in names {
       harness.send("POST", pods, body: pod(name).with("spec.nodeName", "n1")).expect(201)
@@ -182,30 +182,31 @@ import Testing
     var requests = names.map {
       harness.begin("POST", "\(pods)/\($0)/eviction", body: ["metadata": ["name": .string($0)]])
     }
-    // Two clients leave: one that waits, and the one whose Txn is under way and will be taken.
-    for place in [5, 0] { server.tell(.closed(requests.remove(at: place))) }
+    // Two clients disconnect: one that is waiting, and the one whose Txn is in flight and will
+    // commit.
+    for position in [5, 0] { server.inject(.closed(requests.remove(at: position))) }
     server.holds = { _ in false }
     server.release()
     let expected = Array(repeating: 201, count: 14) + Array(repeating: 429, count: 4)
-    #expect(requests.compactMap { server.answers[$0]?.code } == expected)
+    #expect(requests.compactMap { server.responses[$0]?.code } == expected)
     #expect(server.calls.count(where: isTxn) - before <= 2 * names.count)
   }
 
-  @Test func `a status that is out of date lets no needed pod go`() {
-    #expect(evict(guarded(status(1).with("currentHealthy", 2))).code == 429)
+  @Test func `an outdated budget status does not allow evicting a needed pod`() {
+    #expect(evict(harnessWithBudget(status(1).with("currentHealthy", 2))).code == 429)
   }
 
-  @Test func `an unhealthy pod goes where its budget is met, or lets it`() {
-    #expect(evict(guarded(status(0), ready: false)).code == 201)
+  @Test func `an unhealthy pod is evicted if its budget is met or its policy allows it`() {
+    #expect(evict(harnessWithBudget(status(0), ready: false)).code == 201)
     let unmet = status(0).with("desiredHealthy", 2)
-    #expect(evict(guarded(unmet, ready: false)).code == 429)
+    #expect(evict(harnessWithBudget(unmet, ready: false)).code == 429)
     let always: JSONValue = ["unhealthyPodEvictionPolicy": "AlwaysAllow"]
-    #expect(evict(guarded(unmet, spec: always, ready: false)).code == 201)
+    #expect(evict(harnessWithBudget(unmet, spec: always, ready: false)).code == 201)
   }
 
-  // MARK: - Parts of pods
+  // MARK: - Pod subresources
 
-  @Test func `containers for debugging are added, and only that`() {
+  @Test func `ephemeral containers can only be added`() {
     let harness = harness()
     let path = "\(pods)/up/ephemeralcontainers"
     func put(_ containers: JSONValue) -> APIResponse {
@@ -235,12 +236,12 @@ import Testing
     #expect(added.code == 200, "\(added.body)")
     #expect(added.json["spec"]?["ephemeralContainers"]?[0]?["imagePullPolicy"] == "IfNotPresent")
     #expect(put([]).code == 422)
-    // The main path leaves them alone.
-    let whole = harness.send("GET", "\(pods)/up").json.with("metadata.labels", ["app": "b"])
-    #expect(harness.send("PUT", "\(pods)/up", body: whole).code == 200)
+    // An update of the pod itself does not change them.
+    let complete = harness.send("GET", "\(pods)/up").json.with("metadata.labels", ["app": "b"])
+    #expect(harness.send("PUT", "\(pods)/up", body: complete).code == 200)
   }
 
-  @Test func `resources change within the pod's class of service`() {
+  @Test func `a resize must stay within the pod's QoS class`() {
     let harness = harness()
     let path = "\(pods)/up/resize"
     func resize(_ requests: JSONValue) -> APIResponse {
@@ -290,10 +291,10 @@ import Testing
 
   // MARK: - Deletion
 
-  @Test func `an unbound pod goes at once, a bound one with its grace`() {
+  @Test func `an unbound pod is deleted immediately and a bound pod gracefully`() {
     let harness = harness()
-    let gone = harness.send("DELETE", "\(pods)/up")
-    #expect(gone.code == 200 && gone.json["kind"] == "Pod")
+    let deleted = harness.send("DELETE", "\(pods)/up")
+    #expect(deleted.code == 200 && deleted.json["kind"] == "Pod")
     #expect(harness.send("GET", "\(pods)/up").code == 404)
     let bound = self.harness(bound: true)
     let marked = bound.send("DELETE", "\(pods)/up")
@@ -310,12 +311,12 @@ import Testing
     #expect(bound.send("GET", "\(pods)/up").code == 404)
   }
 
-  @Test func `a deletion holds its preconditions`() {
+  @Test func `a deletion checks its preconditions`() {
     let harness = harness()
     let maps = "/api/v1/namespaces/v/configmaps"
-    let made = harness.send("POST", maps, body: ["metadata": ["name": "cf"]]).json["metadata"]
-    let uid = made?["uid"]?.string ?? ""
-    let version = made?["resourceVersion"]?.string ?? ""
+    let created = harness.send("POST", maps, body: ["metadata": ["name": "cf"]]).json["metadata"]
+    let uid = created?["uid"]?.string ?? ""
+    let version = created?["resourceVersion"]?.string ?? ""
     let wrongUID = harness.send(
       "DELETE", "\(maps)/cf", body: ["preconditions": ["uid": "zz"]])
     #expect(wrongUID.code == 409)
@@ -333,24 +334,24 @@ import Testing
         (1) does not match the ResourceVersion in record (\(version)). The object might have been \
         modified
         """)
-    let gone = harness.send(
+    let deleted = harness.send(
       "DELETE", "\(maps)/cf",
       body: ["preconditions": ["uid": .string(uid), "resourceVersion": .string(version)]])
-    #expect(gone.code == 200)
+    #expect(deleted.code == 200)
     #expect(
-      gone.json == [
+      deleted.json == [
         "kind": "Status", "apiVersion": "v1", "metadata": [:], "status": "Success",
         "details": ["name": "cf", "kind": "configmaps", "uid": .string(uid)],
       ])
     #expect(harness.send("DELETE", "\(maps)/cf").code == 404)
   }
 
-  @Test func `a deletion's options are checked`() {
+  @Test func `a deletion's options are validated`() {
     let harness = harness()
     func causes(_ body: JSONValue) -> JSONValue? {
-      let answer = harness.send("DELETE", "\(pods)/up", body: body)
-      #expect(answer.code == 422)
-      return answer.json["details"]?["causes"]
+      let response = harness.send("DELETE", "\(pods)/up", body: body)
+      #expect(response.code == 422)
+      return response.json["details"]?["causes"]
     }
     #expect(
       causes(["propagationPolicy": "Orphan", "orphanDependents": true]) == [
@@ -378,7 +379,7 @@ import Testing
           "field": "dryRun",
         ]
       ])
-    // Fields that the options do not have are nobody's business.
+    // Unknown fields in the options are ignored.
     let unknown = harness.send(
       "DELETE", "\(pods)/none?fieldValidation=Strict", body: ["zz": 1])
     #expect(unknown.code == 404)
@@ -392,7 +393,7 @@ import Testing
         """)
   }
 
-  @Test func `the propagation becomes a finalizer`() {
+  @Test func `the propagation policy becomes a finalizer`() {
     let harness = harness()
     let foreground = harness.send(
       "DELETE", "\(pods)/up", body: ["propagationPolicy": "Foreground"])
@@ -401,7 +402,7 @@ import Testing
     let other = self.harness()
     let orphan = other.send("DELETE", "\(pods)/up?orphanDependents=true")
     #expect(orphan.json["metadata"]?["finalizers"] == ["orphan"])
-    // A negative grace is the shortest one.
+    // A negative grace period counts as the shortest one.
     let bound = self.harness(bound: true)
     let negative = bound.send("DELETE", "\(pods)/up", body: ["gracePeriodSeconds": -1])
     #expect(negative.json["metadata"]?["deletionGracePeriodSeconds"] == 1)

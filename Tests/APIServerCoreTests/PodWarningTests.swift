@@ -6,7 +6,8 @@ import Testing
 
 @testable import APIServerCore
 
-/// Texts of Kubernetes' own tests (pkg/api/pod/warnings_test.go, pkg/api/node/util_test.go).
+/// The messages are from Kubernetes' own tests (pkg/api/pod/warnings_test.go,
+/// pkg/api/node/util_test.go).
 @Suite struct `Warnings about pods` {
   private func warnings(_ spec: String, annotations: String = "{}") throws -> [String] {
     let text = """
@@ -51,19 +52,19 @@ import Testing
       #"spec.imagePullSecrets[1].name: duplicate name "a""#
     ),
   ])
-  func `are kube-apiserver's`(spec: String, warning: String) throws {
+  func `the warnings match kube-apiserver's`(spec: String, warning: String) throws {
     #expect(try warnings(spec) == [warning])
   }
 
-  @Test func `name annotations that do nothing, unless the field is there`() throws {
+  @Test func `a non-functional annotation gets a warning unless its field is set`() throws {
     let annotations = """
       {"scheduler.alpha.kubernetes.io/critical-pod":"","seccomp.security.alpha.kubernetes.io/pod":"",
        "container.seccomp.security.alpha.kubernetes.io/c":""}
       """
-    let places = try warnings(#""hostNetwork":false"#, annotations: annotations)
+    let fieldPaths = try warnings(#""hostNetwork":false"#, annotations: annotations)
       .map { $0.prefix { $0 != ":" } }
     #expect(
-      places == [
+      fieldPaths == [
         "metadata.annotations[scheduler.alpha.kubernetes.io/critical-pod]",
         "metadata.annotations[seccomp.security.alpha.kubernetes.io/pod]",
         "metadata.annotations[container.seccomp.security.alpha.kubernetes.io/c]",
@@ -72,7 +73,7 @@ import Testing
     #expect(try warnings(profile, annotations: annotations).count == 2)
   }
 
-  @Test func `name AppArmor's annotation, as kube-apiserver 1.33 does`() throws {
+  @Test func `the AppArmor annotation gets the warning of kube-apiserver 1.33`() throws {
     let name = "container.apparmor.security.beta.kubernetes.io/c"
     #expect(
       try warnings(#""hostNetwork":false"#, annotations: #"{"\#(name)":"runtime/default"}"#) == [
@@ -80,8 +81,9 @@ import Testing
       ])
   }
 
-  /// In a pod it is 1 by then, and kube-apiserver says nothing (Fixtures/registry/validation.md).
-  @Test func `name a negative grace period in templates only`() throws {
+  /// In a pod, defaulting has already set it to 1, so kube-apiserver does not warn
+  /// (Fixtures/registry/validation.md).
+  @Test func `a negative grace period gets a warning only in templates`() throws {
     let spec = #"{"terminationGracePeriodSeconds":-1}"#
     #expect(try warnings(#""terminationGracePeriodSeconds":-1"#) == [])
     let object = try JSONValue(parsing: Bytes(#"{"spec":{"template":{"spec":\#(spec)}}}"#)).object

@@ -8,17 +8,17 @@ import Testing
 @testable import APIServerCore
 
 extension APIHarness {
-  /// A namespace with ConfigMaps `m0`, `m1`, ..., labelled by turns.
+  /// Creates a namespace with the ConfigMaps `m0`, `m1`, ..., which have alternating labels.
   convenience init(namespace: String, maps: Int) {
     self.init()
     send(
       "POST", "/api/v1/namespaces",
       body: ["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": .string(namespace)]])
     for number in 0..<maps { put(map: number, in: namespace) }
-    settle()
+    runUntilIdle()
   }
 
-  /// Past the API, so that tests of reading depend on no write.
+  /// Writes directly to the store, so that read tests do not depend on the write path.
   @discardableResult
   func put(
     map number: Int, in namespace: String = "w", color: String? = nil, data: String = "1"
@@ -52,30 +52,30 @@ extension JSONValue {
 private let maps = "/api/v1/namespaces/w/configmaps"
 
 @Suite struct `Reads of one object` {
-  @Test func `carry the revision and keep the stored members`() {
+  @Test func `a get returns the stored fields with the resourceVersion`() {
     let harness = APIHarness(namespace: "w", maps: 2)
-    let answer = harness.send("GET", "\(maps)/m1")
-    #expect(answer.code == 200 && answer.fields["content-type"] == "application/json")
-    #expect(answer.json["kind"] == "ConfigMap" && answer.json["apiVersion"] == "v1")
+    let response = harness.send("GET", "\(maps)/m1")
+    #expect(response.code == 200 && response.fields["content-type"] == "application/json")
+    #expect(response.json["kind"] == "ConfigMap" && response.json["apiVersion"] == "v1")
     #expect(
-      answer.json.resourceVersion
+      response.json.resourceVersion
         == "\(harness.store["/registry/configmaps/w/m1"]?.modRevision ?? 0)")
-    #expect(answer.json["data"]?["a"] == "1")
+    #expect(response.json["data"]?["a"] == "1")
     #expect(
-      answer.body.text.hasPrefix("{\"kind\":\"ConfigMap\",\"apiVersion\":\"v1\",\"metadata\":"))
+      response.body.text.hasPrefix("{\"kind\":\"ConfigMap\",\"apiVersion\":\"v1\",\"metadata\":"))
   }
 
-  @Test func `without a resourceVersion reflect every write, however late the view`() {
+  @Test func `a get without a resourceVersion reflects every write even if the view lags`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     harness.server.holdsDeliveries = true
     harness.put(map: 0, data: "2")
     #expect(harness.send("GET", "\(maps)/m0").json["data"]?["a"] == "2")
-    // Of what is at hand.
+    // resourceVersion 0 reads from the cache.
     #expect(harness.send("GET", "\(maps)/m0?resourceVersion=0").json["data"]?["a"] == "1")
   }
 
-  /// One read is under way at a time; it serves all who came before it began.
-  @Test func `without a resourceVersion share a read of the store`() {
+  /// One read is in flight at a time. It serves all requests that arrived before it started.
+  @Test func `gets without a resourceVersion share one store read`() {
     let harness = APIHarness(namespace: "w", maps: 3)
     let server = harness.server
     let before = server.calls.count
@@ -86,13 +86,13 @@ private let maps = "/api/v1/namespaces/w/configmaps"
     server.release()
     #expect(server.calls.count == before + 2)
     for (number, id) in gets.enumerated() {
-      #expect(server.answers[id]?.json["metadata"]?["name"]?.string == "m\(number)")
+      #expect(server.responses[id]?.json["metadata"]?["name"]?.string == "m\(number)")
     }
   }
 
-  /// The changes may come behind the answer that tells of them, in the same step.
+  /// The changes may arrive after the read response that reports their revision, in the same step.
   @Test(arguments: [false, true])
-  func `go by the view that a step ends with`(isChangeFirst: Bool) throws {
+  func `a get uses the view at the end of the step`(isChangeFirst: Bool) throws {
     let harness = APIHarness(namespace: "w", maps: 1)
     let server = harness.server
     server.holdsDeliveries = true
@@ -101,13 +101,13 @@ private let maps = "/api/v1/namespaces/w/configmaps"
     let before = server.calls.count
     let id = server.begin("GET", "\(maps)/m0")
     server.holds = { _ in false }
-    server.answerHeldCalls(andDeliver: isChangeFirst ? .before : .behind)
-    #expect(server.answers[id]?.json["data"]?["a"] == "2")
+    server.completeHeldCalls(andDeliver: isChangeFirst ? .before : .after)
+    #expect(server.responses[id]?.json["data"]?["a"] == "2")
     // The object itself was not read.
     #expect(server.calls.count == before + 1)
   }
 
-  @Test func `of an object that another API server has deleted find it gone`() {
+  @Test func `a get returns 404 for an object that another API server deleted`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     harness.server.holdsDeliveries = true
     harness.store.delete("/registry/configmaps/w/m0")
@@ -116,15 +116,15 @@ private let maps = "/api/v1/namespaces/w/configmaps"
     #expect(harness.send("GET", "\(maps)/m0").code == 404)
   }
 
-  @Test func `wait for a revision that another API server has told`() {
+  @Test func `a get waits for a revision that another API server returned`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     harness.server.holdsDeliveries = true
     let revision = harness.put(map: 0, data: "2")
     let read = harness.begin("GET", "\(maps)/m0?resourceVersion=\(revision)")
-    #expect(harness.server.answers[read] == nil)
+    #expect(harness.server.responses[read] == nil)
     harness.server.holdsDeliveries = false
-    harness.settle()
-    #expect(harness.server.answers[read]?.json["data"]?["a"] == "2")
+    harness.runUntilIdle()
+    #expect(harness.server.responses[read]?.json["data"]?["a"] == "2")
   }
 
   @Test(arguments: [
@@ -142,14 +142,16 @@ private let maps = "/api/v1/namespaces/w/configmaps"
       "{\"kind\":\"Table\",\"apiVersion\":\"meta.k8s.io/v1beta1\",\"metadata\":{"
     ),
   ])
-  func `are written as they are accepted`(accept: String, type: String, start: String) {
+  func `a get responds in the format that the client accepts`(
+    accept: String, type: String, start: String
+  ) {
     let harness = APIHarness(namespace: "w", maps: 1)
-    let answer = harness.send("GET", "\(maps)/m0", fields: ["accept": Bytes(accept)])
-    #expect(answer.fields["content-type"] == Bytes(type))
-    #expect(answer.body.text.hasPrefix(start), "\(answer.body)")
+    let response = harness.send("GET", "\(maps)/m0", fields: ["accept": Bytes(accept)])
+    #expect(response.fields["content-type"] == Bytes(type))
+    #expect(response.body.text.hasPrefix(start), "\(response.body)")
   }
 
-  /// Facts, validation.md, "Media types, patches, query options".
+  /// See validation.md, "Media types, patches, query options".
   @Test(arguments: [
     (
       "image/png", maps + "/m0",
@@ -173,24 +175,25 @@ private let maps = "/api/v1/namespaces/w/configmaps"
         + "application/vnd.kubernetes.protobuf"
     ),
   ])
-  func `are refused in forms that there are not`(accept: String, target: String, message: String) {
+  func `a get in an unsupported format returns 406`(accept: String, target: String, message: String)
+  {
     let harness = APIHarness(namespace: "w", maps: 1)
-    let answer = harness.send("GET", target, fields: ["accept": Bytes(accept)])
-    #expect(answer.code == 406 && answer.json["reason"] == "NotAcceptable")
-    #expect(answer.json["message"]?.string == message)
+    let response = harness.send("GET", target, fields: ["accept": Bytes(accept)])
+    #expect(response.code == 406 && response.json["reason"] == "NotAcceptable")
+    #expect(response.json["message"]?.string == message)
   }
 
-  @Test func `have line breaks for people`() {
+  @Test func `a get is indented for interactive clients`() {
     let harness = APIHarness(namespace: "w", maps: 1)
-    for answer in [
+    for response in [
       harness.send("GET", "\(maps)/m0?pretty=true"),
       harness.send("GET", "\(maps)/m0", fields: ["user-agent": "curl/8.5.0"]),
     ] {
-      #expect(answer.body.text.hasPrefix("{\n  \"kind\": \"ConfigMap\",\n"))
+      #expect(response.body.text.hasPrefix("{\n  \"kind\": \"ConfigMap\",\n"))
     }
   }
 
-  @Test func `show a scale as an object and as a table`() {
+  @Test func `a Scale is served as an object and as a table`() {
     let harness = APIHarness(namespace: "w", maps: 0)
     let value: JSONValue = [
       "apiVersion": "apps/v1", "kind": "Deployment",
@@ -215,35 +218,35 @@ private let maps = "/api/v1/namespaces/w/configmaps"
 }
 
 extension Bytes {
-  /// What kubectl accepts for its tables (facts, kubectl-wire.md section 0).
+  /// The Accept header that kubectl sends for tables (kubectl-wire.md section 0).
   static let table = Bytes(
     "application/json;as=Table;v=v1;g=meta.k8s.io,"
       + "application/json;as=Table;v=v1beta1;g=meta.k8s.io,application/json")
 }
 
 @Suite struct `Lists` {
-  @Test func `tell all, at the revision of the view`() {
+  @Test func `a list returns all objects at the revision of the view`() {
     let harness = APIHarness(namespace: "w", maps: 3)
     let list = harness.send("GET", maps).json
     #expect(list["kind"] == "ConfigMapList" && list["apiVersion"] == "v1")
     #expect(list.resourceVersion == "\(harness.store.revision)")
     #expect(list.names == ["m0", "m1", "m2"])
-    // Items of a list tell no kind.
+    // List items have no kind.
     #expect(list["items"]?[0]?["kind"] == nil && list["items"]?[0]?["apiVersion"] == nil)
     #expect(list["items"]?[0]?["data"]?["a"] == "1")
     #expect(harness.send("GET", "/api/v1/configmaps").json.names == list.names)
     #expect(harness.send("GET", "/api/v1/namespaces/none/configmaps").json["items"] == [])
   }
 
-  @Test func `reflect a write that another API server acknowledged`() {
+  @Test func `a list reflects a write that another API server acknowledged`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     harness.server.holdsDeliveries = true
     harness.put(map: 7)
     let list = harness.begin("GET", maps)
-    #expect(harness.server.answers[list] == nil)
+    #expect(harness.server.responses[list] == nil)
     harness.server.holdsDeliveries = false
-    harness.settle()
-    #expect(harness.server.answers[list]?.json.names == ["m0", "m7"])
+    harness.runUntilIdle()
+    #expect(harness.server.responses[list]?.json.names == ["m0", "m7"])
   }
 
   @Test(arguments: [
@@ -254,13 +257,13 @@ extension Bytes {
     ("fieldSelector=metadata.name!%3Dm2&labelSelector=color%3Dred", ["m0"]),
     ("fieldSelector=metadata.name%3Dnone", []), ("fieldSelector=metadata.namespace%3Dx", []),
   ])
-  func `are of what selectors select`(query: String, names: [String]) {
+  func `a list returns only the objects that its selectors match`(query: String, names: [String]) {
     let harness = APIHarness(namespace: "w", maps: 4)
     #expect(harness.send("GET", "\(maps)?\(query)").json.names == names)
     #expect(harness.send("GET", "/api/v1/configmaps?\(query)").json.names == names)
   }
 
-  @Test func `go on in chunks at one revision`() {
+  @Test func `all pages of a list are at one revision`() {
     let harness = APIHarness(namespace: "w", maps: 5)
     let first = harness.send("GET", "\(maps)?limit=2").json
     let revision = harness.store.revision
@@ -280,7 +283,7 @@ extension Bytes {
     #expect(last["metadata"]?["remainingItemCount"] == nil)
   }
 
-  @Test func `in chunks over all namespaces and with selectors tell each once`() {
+  @Test func `a paginated list across namespaces with selectors returns each object once`() {
     let harness = APIHarness(namespace: "w", maps: 7)
     for number in 0..<6 { harness.put(map: number, in: "x") }
     var names: [String] = []
@@ -299,7 +302,7 @@ extension Bytes {
     #expect(names == ["w/m0", "w/m2", "w/m4", "w/m6", "x/m0", "x/m2", "x/m4"])
   }
 
-  @Test func `say how to go on when a chunk's revision is gone`() {
+  @Test func `a compacted page returns a token with which to continue`() {
     let harness = APIHarness(namespace: "w", maps: 4)
     let first = harness.send("GET", "\(maps)?limit=2").json
     harness.put(map: 8)
@@ -321,7 +324,7 @@ extension Bytes {
     #expect(rest.names == ["m2", "m3", "m8"])
   }
 
-  @Test func `of an exact revision come from the store`() {
+  @Test func `a list at an exact revision is read from the store`() {
     let harness = APIHarness(namespace: "w", maps: 3)
     let revision = harness.store.revision
     _ = harness.delete(map: 0)
@@ -336,31 +339,31 @@ extension Bytes {
     #expect(gone.json["message"] == "The resourceVersion for the provided list is too old.")
   }
 
-  @Test func `of a revision to come wait three seconds`() {
+  @Test func `a list at a future revision waits up to three seconds`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let revision = harness.store.revision
     let never = harness.begin("GET", "\(maps)?resourceVersion=99999999")
     let soon = harness.begin("GET", "\(maps)?resourceVersion=\(revision + 1)")
-    #expect(harness.server.answers[never] == nil && harness.server.answers[soon] == nil)
+    #expect(harness.server.responses[never] == nil && harness.server.responses[soon] == nil)
     harness.put(map: 1)
-    harness.settle()
-    #expect(harness.server.answers[soon]?.json.names == ["m0", "m1"])
-    harness.pass(.seconds(4))
-    let answer = harness.server.answers[never]
-    #expect(answer?.code == 504 && answer?.json["reason"] == "Timeout")
+    harness.runUntilIdle()
+    #expect(harness.server.responses[soon]?.json.names == ["m0", "m1"])
+    harness.advance(.seconds(4))
+    let response = harness.server.responses[never]
+    #expect(response?.code == 504 && response?.json["reason"] == "Timeout")
     #expect(
-      answer?.json["message"]?.string
+      response?.json["message"]?.string
         == "Timeout: Too large resource version: 99999999, current: \(revision + 1)")
-    #expect(answer?.json["details"]?["retryAfterSeconds"] == 1)
+    #expect(response?.json["details"]?["retryAfterSeconds"] == 1)
     #expect(
-      answer?.json["details"]?["causes"] == [
+      response?.json["details"]?["causes"] == [
         ["reason": "ResourceVersionTooLarge", "message": "Too large resource version"]
       ])
-    // The store is not asked again and again for what it does not have.
+    // The store is not polled repeatedly for a revision that it does not have.
     #expect(harness.server.calls.count < 20)
   }
 
-  /// Facts, validation.md, "Media types, patches, query options".
+  /// See validation.md, "Media types, patches, query options".
   @Test(arguments: [
     ("fieldSelector=spec.zz%3Da", 400, "BadRequest", "field label not supported: spec.zz"),
     ("fieldSelector=a", 400, "BadRequest", "invalid selector: 'a'; can't understand 'a'"),
@@ -403,26 +406,26 @@ extension Bytes {
       "resourceVersion: Invalid value: \"x\": strconv.ParseUint: parsing \"x\": invalid syntax"
     ),
   ])
-  func `refuse what a query says wrong`(
+  func `an invalid list query is rejected`(
     query: String, code: Int, reason: String, message: String
   ) {
     let harness = APIHarness(namespace: "w", maps: 1)
-    let answer = harness.send("GET", "/api/v1/pods?\(query)")
-    #expect(answer.code == code && (answer.json["reason"]?.string ?? "") == reason)
-    #expect(answer.json["message"]?.string == message)
+    let response = harness.send("GET", "/api/v1/pods?\(query)")
+    #expect(response.code == code && (response.json["reason"]?.string ?? "") == reason)
+    #expect(response.json["message"]?.string == message)
   }
 
-  @Test func `take bookmarks for granted where there is no watch`() {
+  @Test func `a list ignores allowWatchBookmarks`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     #expect(harness.send("GET", "\(maps)?allowWatchBookmarks=true").code == 200)
   }
 
-  @Test func `are tables for kubectl`() {
+  @Test func `a list is served as a table for kubectl`() {
     let harness = APIHarness(namespace: "w", maps: 2)
     let table = harness.send("GET", "\(maps)?limit=500", fields: ["accept": .table]).json
     #expect(table["kind"] == "Table" && table["apiVersion"] == "meta.k8s.io/v1")
     #expect(table.resourceVersion == "\(harness.store.revision)")
-    // Facts, columns.json, configmaps.
+    // See columns.json, configmaps.
     #expect(
       table["columnDefinitions"]?.array?.compactMap { $0["name"]?.string }
         == ["Name", "Data", "Age"])
@@ -436,7 +439,9 @@ extension Bytes {
   }
 
   @Test(arguments: [("Object", true, true), ("Metadata", true, false), ("None", false, false)])
-  func `hold in their rows what is asked for`(include: String, hasObject: Bool, hasData: Bool) {
+  func `table rows contain the object data that includeObject requests`(
+    include: String, hasObject: Bool, hasData: Bool
+  ) {
     let harness = APIHarness(namespace: "w", maps: 1)
     let row = harness.send(
       "GET", "\(maps)?includeObject=\(include)", fields: ["accept": .table]
@@ -445,7 +450,7 @@ extension Bytes {
     #expect((row?["object"]?["data"] != nil) == hasData)
   }
 
-  @Test func `in every layout say the same`() throws {
+  @Test func `a list has the same content in every format`() throws {
     let harness = APIHarness(namespace: "w", maps: 3)
     let plain = harness.send("GET", maps).json
     #expect(harness.send("GET", "\(maps)?pretty=1").json == plain)
@@ -457,24 +462,24 @@ extension Bytes {
     #expect(try YAMLDocument.documents(in: none.body).map(\.value) == [nothing])
   }
 
-  @Test func `of many objects come in slices and wait for a slow client`() {
+  @Test func `a large list is sent in slices and waits for a slow client`() {
     let harness = APIHarness(namespace: "w", maps: 300)
     let list = harness.begin("GET", maps)
     #expect(harness.server.heads[list]?.code == 200)
-    let whole = harness.server.whole(list)
-    #expect(whole?.json.names.count == 300)
+    let complete = harness.server.completeResponse(list)
+    #expect(complete?.json.names.count == 300)
     #expect((harness.server.bodies[list]?.count ?? 0) >= 3)
   }
 
-  @Test func `of many objects are cut off where nobody reads them`() {
+  @Test func `a large list is aborted if its client stops reading`() {
     let harness = APIHarness(namespace: "w", maps: 300)
     let list = harness.server.beginUnread(.get("\(maps)?resourceVersion=0"))
     let slow = harness.server.beginUnread(.get("\(maps)?resourceVersion=0"))
-    harness.pass(.seconds(29))
+    harness.advance(.seconds(29))
     #expect(harness.server.bodies[list]?.count == 1 && harness.server.core.requestCount == 2)
-    harness.server.tell(.writable(slow))
-    #expect(harness.server.whole(slow)?.json.names.count == 300)
-    harness.pass(.seconds(2))
+    harness.server.inject(.writable(slow))
+    #expect(harness.server.completeResponse(slow)?.json.names.count == 300)
+    harness.advance(.seconds(2))
     #expect(harness.server.aborted == [list] && harness.server.core.requestCount == 0)
     #expect(harness.server.bodies[list]?.count == 1)
   }

@@ -18,11 +18,11 @@ import Testing
     let window = UsageWindow(end: harness.moment.wall, length: .seconds(10))
     let usage = Usage(cpuNanocores: 250_000_000, memoryBytes: 64 << 20)
     let pods = (1...3).map { PodUsage(uid: add($0), window: window, containers: ["main": usage]) }
-    // Only `n1` answers, and it tells of the others' pods too.
+    // Only `n1` responds, and it also reports the other nodes' pods.
     harness.usage = ["n1": NodeUsage(window: window, total: usage, pods: pods)]
   }
 
-  /// Makes a node with its pod, and returns the pod's uid.
+  /// Creates a node with its pod, and returns the pod's UID.
   private func add(_ number: Int) -> String {
     let (node, pod) = (JSONValue.string("n\(number)"), JSONValue.string("p\(number)"))
     let object: JSONValue = [
@@ -35,13 +35,13 @@ import Testing
     ]
     harness.send("POST", "/api/v1/nodes", body: object)
     #expect(harness.send("PUT", "/api/v1/nodes/n\(number)/status", body: object).code == 200)
-    let made = harness.send(
+    let created = harness.send(
       "POST", "/api/v1/namespaces/w/pods",
       body: [
         "apiVersion": "v1", "kind": "Pod", "metadata": ["name": pod, "labels": ["app": pod]],
         "spec": ["nodeName": node, "containers": [["name": "main", "image": "none"]]],
       ])
-    return made.json["metadata"]?["uid"]?.string ?? ""
+    return created.json["metadata"]?["uid"]?.string ?? ""
   }
 
   private func names(_ path: String) -> [String]? {
@@ -50,20 +50,20 @@ import Testing
     }
   }
 
-  @Test func `come from the ready nodes concerned, each for its own pods`() {
+  @Test func `metrics come from the relevant ready nodes, each only for its own pods`() {
     #expect(names("/nodes") == ["n1"])
     #expect(names("/pods") == ["p1"])
-    #expect(harness.askedAgents == ["n1", "n2"])
+    #expect(harness.queriedAgents == ["n1", "n2"])
     #expect(names("/namespaces/w/pods?labelSelector=app%3Dp2") == [])
-    #expect(harness.askedAgents == ["n2"])
+    #expect(harness.queriedAgents == ["n2"])
   }
 
-  @Test func `are told in JSON and in protobuf`() {
+  @Test func `metrics are served as JSON and as protobuf`() {
     let pod = harness.send("GET", root + "/namespaces/w/pods/p1").json
     #expect(pod["kind"] == "PodMetrics" && pod["window"] == "10s")
     #expect(pod["containers"] == [["name": "main", "usage": ["cpu": "250m", "memory": "64Mi"]]])
     let protobuf: Bytes = "application/vnd.kubernetes.protobuf"
-    let answer = harness.send("GET", root + "/pods", fields: ["accept": protobuf])
-    #expect(answer.fields["content-type"] == protobuf)
+    let response = harness.send("GET", root + "/pods", fields: ["accept": protobuf])
+    #expect(response.fields["content-type"] == protobuf)
   }
 }

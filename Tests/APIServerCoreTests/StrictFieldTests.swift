@@ -6,9 +6,9 @@ import Testing
 
 @testable import APIServerCore
 
-/// Bodies and answers of Kubernetes' own test
-/// (test/integration/apiserver/field_validation_test.go): what strict decoding complains of, and in
-/// which order.
+/// The bodies and responses are from Kubernetes' own test
+/// (test/integration/apiserver/field_validation_test.go). They show which errors strict decoding
+/// reports, and in which order.
 @Suite struct `Strict fields` {
   private static let path = "/apis/apps/v1/namespaces/v/deployments"
 
@@ -56,7 +56,7 @@ import Testing
     """
 
   private static let nested = "spec.template.spec.containers[0]"
-  private static let jsonComplaints = [
+  private static let jsonErrors = [
     #"unknown field "spec.unknown1""#, #"unknown field "spec.unknownDupe""#,
     #"duplicate field "spec.paused""#, "unknown field \"\(nested).unknownNested\"",
     "duplicate field \"\(nested).imagePullPolicy\"",
@@ -79,40 +79,40 @@ import Testing
       method: method, target: target, fields: ["content-type": Bytes(type)], body: Bytes(body))
     request.certificate = .administrator
     let id = harness.server.begin(request)
-    return harness.server.answers[id] ?? APIResponse(StatusCode(rawValue: 599))
+    return harness.server.responses[id] ?? APIResponse(StatusCode(rawValue: 599))
   }
 
   private func harness(hasDeployment: Bool = false) -> APIHarness {
     let harness = APIHarness()
     harness.send("POST", "/api/v1/namespaces", body: ["metadata": ["name": "v"]])
     if hasDeployment {
-      let made = send(
+      let created = send(
         harness, "POST", "\(Self.path)?fieldValidation=Ignore", "application/json", Self.json)
-      #expect(made.code == 201)
+      #expect(created.code == 201)
     }
     return harness
   }
 
-  private static func warnings(_ answer: APIResponse) -> [String] {
-    answer.fields.values(of: "warning").map {
+  private static func warnings(_ response: APIResponse) -> [String] {
+    response.fields.values(of: "warning").map {
       String($0.text.dropFirst("299 - \"".count).dropLast()).replacing(#"\""#, with: "\"")
     }
   }
 
-  @Test func `a body in JSON is told of in its own order`() {
+  @Test func `errors in a JSON body are reported in document order`() {
     let harness = harness()
     let strict = send(
       harness, "POST", "\(Self.path)?fieldValidation=Strict", "application/json", Self.json)
     #expect(strict.code == 400)
     #expect(
       strict.json["message"]?.string?.hasSuffix(
-        "strict decoding error: " + Self.jsonComplaints.joined(separator: ", ")) == true)
+        "strict decoding error: " + Self.jsonErrors.joined(separator: ", ")) == true)
     let warned = send(harness, "POST", Self.path, "application/json", Self.json)
     #expect(warned.code == 201 && warned.json["spec"]?["paused"] == nil)
-    #expect(Self.warnings(warned) == Self.jsonComplaints)
+    #expect(Self.warnings(warned) == Self.jsonErrors)
   }
 
-  @Test func `a body in YAML is told of by lines, then by names`() {
+  @Test func `errors in a YAML body are reported by line and then by name`() {
     let harness = harness()
     let type = "application/yaml"
     let strict = send(harness, "POST", "\(Self.path)?fieldValidation=Strict", type, Self.yaml)
@@ -148,10 +148,10 @@ import Testing
     """
 
   @Test(arguments: ["merge-patch+json", "strategic-merge-patch+json", "json-patch+json"])
-  func `a patch is told of before what it makes`(type: String) {
+  func `errors in a patch are reported before errors in its result`(type: String) {
     let harness = harness(hasDeployment: true)
     let isList = type == "json-patch+json"
-    let complaints =
+    let errors =
       isList
       ? [
         #"json patch unknown field "[0].foo""#, #"json patch duplicate field "[1].path""#,
@@ -164,13 +164,13 @@ import Testing
     let body = isList ? Self.operations : Self.patch
     let warned = send(harness, "PATCH", "\(Self.path)/d", "application/\(type)", body)
     #expect(warned.code == 200)
-    #expect(Self.warnings(warned) == complaints)
+    #expect(Self.warnings(warned) == errors)
     let strict = send(
       harness, "PATCH", "\(Self.path)/d?fieldValidation=Strict", "application/\(type)", body)
     #expect(strict.code == 422)
     #expect(
       strict.json["message"]?.string?.hasSuffix(
-        "strict decoding error: " + complaints.joined(separator: ", ")) == true)
+        "strict decoding error: " + errors.joined(separator: ", ")) == true)
   }
 
   private static let applied = """
@@ -188,7 +188,7 @@ import Testing
     }
     """
 
-  @Test func `of an applied field that comes twice the last one counts`() {
+  @Test func `the last value of a duplicate field in an apply is used`() {
     let harness = harness()
     let type = "application/apply-patch+yaml"
     let path = "\(Self.path)/a?fieldManager=m"
@@ -204,7 +204,7 @@ import Testing
   }
 
   // encoding/json: unquote replaces each invalid byte, and each half of a surrogate pair.
-  @Test func `text that is broken is read as Go reads it`() {
+  @Test func `invalid UTF-8 and lone surrogates are decoded as in Go`() {
     let harness = harness()
     let path = "/api/v1/namespaces/v/configmaps"
     let start = Array(#"{"metadata":{"name":"m"},"data":{"a":"x"#.utf8)
@@ -214,8 +214,8 @@ import Testing
       body: Bytes(start + [0xE2, 0x82, 0xFF] + middle))
     request.certificate = .administrator
     let id = harness.server.begin(request)
-    let answer = harness.server.answers[id]
-    #expect(answer?.code == 201)
+    let response = harness.server.responses[id]
+    #expect(response?.code == 201)
     #expect(
       harness.send("GET", "\(path)/m").json["data"]
         == ["a": "x\u{FFFD}\u{FFFD}\u{FFFD}y", "b": "\u{FFFD}A\u{FFFD}", "c": "\u{1F600}"])

@@ -6,7 +6,7 @@ import Testing
 
 @testable import APIServerCore
 
-/// Clients whose types are made from OpenAPI refuse an object that lacks what is required there.
+/// Clients with types generated from OpenAPI reject an object that lacks a required field.
 @Suite struct `Typed clients` {
   private static let inputs: [RecordedInput] = {
     do {
@@ -20,20 +20,20 @@ import Testing
     guard let version = object["apiVersion"]?.string, let kind = object["kind"]?.string,
       let type = Schema.kubernetes.type(apiVersion: version, kind: kind)
     else { return ["a kind"] }
-    // An empty list comes as null from Go, too.
+    // Go also encodes an empty list as null.
     return SchemaCheck.problems(in: object, type: type, requiresFields: true, problemsMax: 9)
       .filter { JSONValue.object(object).at(RecordedPath($0.path)) == nil }.map(\.path)
   }
 
   @Test(arguments: inputs)
-  func `find in every new object what its type requires`(input: RecordedInput) throws {
+  func `every new object has the fields that its type requires`(input: RecordedInput) throws {
     var cluster = RecordedCluster()
-    let answer = try cluster.answer(to: input)
-    #expect(missing(answer.json.object ?? JSONObject()) == [])
+    let response = try cluster.response(to: input)
+    #expect(missing(response.json.object ?? JSONObject()) == [])
   }
 
-  /// Who writes a status may say little: each condition has its fields all the same.
-  @Test func `find in every status what its type requires`() throws {
+  /// A client may write a minimal status, but each condition must still have its required fields.
+  @Test func `every status has the fields that its type requires`() throws {
     let cluster = RecordedCluster()
     let spec: JSONValue = ["containers": [["name": "c", "image": "i"]]]
     let cases: [(path: String, body: JSONValue, status: JSONValue)] = [
@@ -65,14 +65,14 @@ import Testing
       ),
     ]
     for (path, body, status) in cases {
-      let made = cluster.harness.send("POST", path, body: body)
-      #expect(made.code == 201, "\(made.body)")
+      let created = cluster.harness.send("POST", path, body: body)
+      #expect(created.code == 201, "\(created.body)")
       let changed = cluster.harness.send(
         "PATCH", "\(path)/a/status", fields: ["content-type": "application/merge-patch+json"],
         body: ["status": status])
       #expect(changed.code == 200, "\(changed.body)")
       #expect(missing(changed.json.object ?? JSONObject()) == [])
-      // The same again changes nothing, although less was said than is kept.
+      // Repeating the write changes nothing, although it has fewer fields than are stored.
       let again = cluster.harness.send(
         "PATCH", "\(path)/a/status", fields: ["content-type": "application/merge-patch+json"],
         body: ["status": status])

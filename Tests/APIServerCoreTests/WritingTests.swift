@@ -5,8 +5,8 @@ import Testing
 
 @testable import APIServerCore
 
-/// Expected codes, reasons and texts: answers of kube-apiserver 1.33.13.
-@Suite struct `Writes of whole objects` {
+/// The expected codes, reasons and messages are those of kube-apiserver 1.33.13.
+@Suite struct `Creates and updates of objects` {
   private let maps = "/api/v1/namespaces/v/configmaps"
   private let map: JSONValue = [
     "apiVersion": "v1", "kind": "ConfigMap", "metadata": ["name": "cf"], "data": ["a": "1"],
@@ -16,23 +16,23 @@ import Testing
 
   private func harness() -> APIHarness {
     let harness = APIHarness()
-    let made = harness.send("POST", "/api/v1/namespaces", body: ["metadata": ["name": "v"]])
-    #expect(made.code == 201)
+    let created = harness.send("POST", "/api/v1/namespaces", body: ["metadata": ["name": "v"]])
+    #expect(created.code == 201)
     return harness
   }
 
-  @Test func `a created object has what the system gives`() {
+  @Test func `a created object has its system-generated metadata`() {
     let harness = harness()
-    let made = harness.send("POST", maps, body: map)
-    #expect(made.code == 201)
-    #expect(made.json["metadata"]?["namespace"] == "v")
-    #expect(made.json["metadata"]?["uid"]?.string?.utf8.count == 36)
-    #expect(made.json["metadata"]?["resourceVersion"]?.string == "\(harness.store.revision)")
-    #expect(made.json["metadata"]?["creationTimestamp"] == "2024-01-02T03:04:05Z")
-    #expect(harness.send("GET", "\(maps)/cf").json == made.json)
+    let created = harness.send("POST", maps, body: map)
+    #expect(created.code == 201)
+    #expect(created.json["metadata"]?["namespace"] == "v")
+    #expect(created.json["metadata"]?["uid"]?.string?.utf8.count == 36)
+    #expect(created.json["metadata"]?["resourceVersion"]?.string == "\(harness.store.revision)")
+    #expect(created.json["metadata"]?["creationTimestamp"] == "2024-01-02T03:04:05Z")
+    #expect(harness.send("GET", "\(maps)/cf").json == created.json)
   }
 
-  @Test func `a name is taken once`() {
+  @Test func `creating a duplicate name returns 409`() {
     let harness = harness()
     harness.send("POST", maps, body: map)
     let again = harness.send("POST", maps, body: map)
@@ -45,34 +45,34 @@ import Testing
       ])
   }
 
-  @Test func `a name is drawn where one is asked for`() throws {
+  @Test func `generateName produces a random name`() throws {
     let harness = harness()
-    let made = harness.send("POST", maps, body: map.with("metadata", ["generateName": "c-"]))
-    let name = try #require(made.json["metadata"]?["name"]?.string)
+    let created = harness.send("POST", maps, body: map.with("metadata", ["generateName": "c-"]))
+    let name = try #require(created.json["metadata"]?["name"]?.string)
     #expect(name.hasPrefix("c-") && name.utf8.count == 7)
     let nameless = harness.send("POST", maps, body: map.with("metadata", [:]))
     #expect(nameless.code == 422)
     #expect(nameless.json["details"]?["causes"]?[0]?["field"] == "metadata.name")
   }
 
-  @Test func `a new object has no resourceVersion, but on trial`() {
+  @Test func `a create with a resourceVersion is rejected unless it is a dry run`() {
     let harness = harness()
     let body = map.with("metadata.resourceVersion", "7")
-    let refused = harness.send("POST", maps, body: body)
-    #expect(refused.code == 500)
-    #expect(refused.json["reason"] == nil)
+    let rejected = harness.send("POST", maps, body: body)
+    #expect(rejected.code == 500)
+    #expect(rejected.json["reason"] == nil)
     #expect(
-      refused.json["message"] == "resourceVersion should not be set on objects to be created")
+      rejected.json["message"] == "resourceVersion should not be set on objects to be created")
     #expect(harness.send("POST", "\(maps)?dryRun=All", body: body).code == 201)
   }
 
-  @Test func `a trial writes nothing and answers as if`() {
+  @Test func `a dry run writes nothing and responds as if it had`() {
     let harness = harness()
     let before = harness.store.revision
-    let tried = harness.send("POST", "\(maps)?dryRun=All", body: map)
-    #expect(tried.code == 201)
-    #expect(tried.json["metadata"]?["uid"] != nil)
-    #expect(tried.json["metadata"]?["resourceVersion"] == nil)
+    let dryRun = harness.send("POST", "\(maps)?dryRun=All", body: map)
+    #expect(dryRun.code == 201)
+    #expect(dryRun.json["metadata"]?["uid"] != nil)
+    #expect(dryRun.json["metadata"]?["resourceVersion"] == nil)
     #expect(harness.store.revision == before)
     harness.send("POST", maps, body: map)
     let now = harness.store.revision
@@ -85,33 +85,33 @@ import Testing
     #expect(harness.store.revision == now)
   }
 
-  @Test func `an update replaces the state it has read`() {
+  @Test func `an update replaces the version that it has read`() {
     let harness = harness()
-    let made = harness.send("POST", maps, body: map).json
-    let changed = harness.send("PUT", "\(maps)/cf", body: made.with("data", ["a": "2"]))
+    let created = harness.send("POST", maps, body: map).json
+    let changed = harness.send("PUT", "\(maps)/cf", body: created.with("data", ["a": "2"]))
     #expect(changed.code == 200)
-    #expect(changed.json["metadata"]?["uid"] == made["metadata"]?["uid"])
-    let stale = harness.send("PUT", "\(maps)/cf", body: made.with("data", ["a": "3"]))
+    #expect(changed.json["metadata"]?["uid"] == created["metadata"]?["uid"])
+    let stale = harness.send("PUT", "\(maps)/cf", body: created.with("data", ["a": "3"]))
     #expect(stale.code == 409)
     #expect(stale.json["reason"] == "Conflict")
     #expect(
       stale.json["message"]?.string
         == "Operation cannot be fulfilled on configmaps \"cf\": \(Self.modified)")
     #expect(stale.json["details"] == ["name": "cf", "kind": "configmaps"])
-    // Without a version it replaces whatever is there.
+    // Without a resourceVersion, it replaces the current object.
     #expect(harness.send("PUT", "\(maps)/cf", body: map.with("data", ["a": "4"])).code == 200)
   }
 
   @Test func `an update that changes nothing writes nothing`() {
     let harness = harness()
-    let made = harness.send("POST", maps, body: map).json
+    let created = harness.send("POST", maps, body: map).json
     let revision = harness.store.revision
-    let same = harness.send("PUT", "\(maps)/cf", body: made)
-    #expect(same.code == 200 && same.json == made)
+    let same = harness.send("PUT", "\(maps)/cf", body: created)
+    #expect(same.code == 200 && same.json == created)
     #expect(harness.store.revision == revision)
   }
 
-  @Test func `an update is of the object that the path names`() {
+  @Test func `an update must name the same object as the path`() {
     let harness = harness()
     harness.send("POST", maps, body: map)
     let renamed = harness.send("PUT", "\(maps)/cf", body: map.with("metadata.name", "zz"))
@@ -129,8 +129,8 @@ import Testing
 
   @Test func `a uid is a precondition`() {
     let harness = harness()
-    let made = harness.send("POST", maps, body: map).json
-    let uid = made["metadata"]?["uid"]?.string ?? ""
+    let created = harness.send("POST", maps, body: map).json
+    let uid = created["metadata"]?["uid"]?.string ?? ""
     let other = harness.send("PUT", "\(maps)/cf", body: map.with("metadata.uid", "zz"))
     #expect(other.code == 409)
     #expect(
@@ -141,7 +141,7 @@ import Testing
         """)
   }
 
-  @Test func `a lease is created by a PUT, and updated only from a known state`() {
+  @Test func `a PUT creates a Lease but updates it only with a resourceVersion`() {
     let harness = harness()
     let leases = "/apis/coordination.k8s.io/v1/namespaces/v/leases"
     let lease: JSONValue = ["metadata": ["name": "l"], "spec": ["holderIdentity": "me"]]
@@ -172,26 +172,28 @@ import Testing
     ("POST", "/api/v1/namespaces/v/nothings", 404), ("POST", "/api/v9/namespaces", 404),
     ("PUT", "/api/v1/namespaces/v/configmaps/cf/nothing", 404),
   ])
-  func `a method that a path does not take is told`(method: String, path: String, code: Int) {
-    let answer = harness().send(method, path, body: map)
-    #expect(answer.code == code)
-    #expect(answer.json["reason"] == (code == 405 ? "MethodNotAllowed" : "NotFound"))
+  func `an unsupported method or an unknown path is rejected`(
+    method: String, path: String, code: Int
+  ) {
+    let response = harness().send(method, path, body: map)
+    #expect(response.code == code)
+    #expect(response.json["reason"] == (code == 405 ? "MethodNotAllowed" : "NotFound"))
     #expect(
-      answer.json["message"]?.string
+      response.json["message"]?.string
         == (code == 405
           ? "the server does not allow this method on the requested resource"
           : "the server could not find the requested resource"))
   }
 
-  @Test func `nothing new comes into a namespace that is absent or leaving`() {
+  @Test func `nothing can be created in a missing or terminating namespace`() {
     let harness = harness()
     let absent = harness.send("POST", "/api/v1/namespaces/none/configmaps", body: map)
     #expect(absent.code == 404)
     #expect(absent.json["message"] == "namespaces \"none\" not found")
-    let leaving = harness.send("DELETE", "/api/v1/namespaces/v")
-    #expect(leaving.code == 200)
-    #expect(leaving.json["kind"] == "Namespace")
-    #expect(leaving.json["status"]?["phase"] == "Terminating")
+    let terminating = harness.send("DELETE", "/api/v1/namespaces/v")
+    #expect(terminating.code == 200)
+    #expect(terminating.json["kind"] == "Namespace")
+    #expect(terminating.json["status"]?["phase"] == "Terminating")
     let late = harness.send("POST", maps, body: map)
     #expect(late.code == 403)
     #expect(
@@ -208,8 +210,8 @@ import Testing
       ])
   }
 
-  /// Who it says asks is whom the signed certificate would speak for.
-  @Test func `what asks for a certificate says who asks, whatever its writer says`() {
+  /// The signed certificate would authenticate the user that the request names.
+  @Test func `a CertificateSigningRequest records its requester regardless of its body`() {
     let harness = APIHarness()
     let path = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
     let spec: JSONValue = [
@@ -218,17 +220,17 @@ import Testing
       "username": "root", "uid": "0", "groups": ["system:masters"], "extra": ["a": ["b"]],
     ]
     let user = ClientCertificate(commonName: "eve", organizations: ["system:masters"])
-    func asks(_ answer: APIResponse) {
-      #expect(answer.code == 201, "\(answer.body)")
-      #expect(answer.json["spec"]?["username"] == "eve")
-      #expect(answer.json["spec"]?["uid"] == nil)
-      #expect(answer.json["spec"]?["groups"] == ["system:masters", "system:authenticated"])
-      #expect(answer.json["spec"]?["extra"]?["a"] == nil)
+    func expectRequester(_ response: APIResponse) {
+      #expect(response.code == 201, "\(response.body)")
+      #expect(response.json["spec"]?["username"] == "eve")
+      #expect(response.json["spec"]?["uid"] == nil)
+      #expect(response.json["spec"]?["groups"] == ["system:masters", "system:authenticated"])
+      #expect(response.json["spec"]?["extra"]?["a"] == nil)
     }
-    asks(
+    expectRequester(
       harness.send(
         "POST", path, user: user, body: ["metadata": ["name": "one"], "spec": spec]))
-    asks(
+    expectRequester(
       harness.send(
         "PATCH", "\(path)/two?fieldManager=m", user: user,
         fields: ["content-type": "application/apply-patch+yaml"],
@@ -240,7 +242,7 @@ import Testing
 }
 
 extension JSONValue {
-  /// The value with one member changed: `path` is names, such as `metadata.name`.
+  /// Returns the value with one member changed. `path` is a dotted path, such as `metadata.name`.
   func with(_ path: String, _ value: JSONValue?) -> JSONValue {
     with(path.split(separator: ".").map(String.init)[...], value)
   }

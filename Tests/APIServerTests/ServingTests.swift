@@ -9,7 +9,7 @@ import StoreClient
 import Testing
 import Transport
 
-/// What the shell does by itself: no store answers, so that the view is never filled.
+/// Tests the shell alone. No store responds, so the view is never populated.
 @Suite struct `Serving without a store` {
   private let loop: EventLoop
   private let certificates: ServingCertificates
@@ -19,11 +19,11 @@ import Transport
     loop = try EventLoop()
     certificates = try ServingCertificates()
     let tls = try TLSContext(
-      APIServerConfiguration.settings(certificates.server, clients: certificates.authorityFile))
+      APIServerConfiguration.settings(certificates.server, clients: certificates.caFile))
     let configuration = APIServerConfiguration(
       core: APICore.Configuration(entropy: 1), address: SocketAddress(.loopbackV4, port: 0),
       tls: tls)
-    // A port that nobody listens at any more.
+    // A port that no longer has a listener.
     let free = try Socket.listen(on: SocketAddress(.loopbackV4, port: 0)).localAddress()
     let client = try StoreClient(
       endpoints: [free.description], credentials: StoreCredentials(), loop: loop)
@@ -37,7 +37,7 @@ import Transport
     _ path: String, as client: TLSCredentials?, method: Bytes = "GET", body: Bytes = Bytes()
   ) throws -> Result<HTTPResponse, HTTPClientError> {
     let tls = try TLSContext(
-      .client(client, trustedFile: certificates.authorityFile, protocols: ["http/1.1"]))
+      .client(client, trustedFile: certificates.caFile, protocols: ["http/1.1"]))
     let http = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls))
     var outcome: Result<HTTPResponse, HTTPClientError>?
     let url = try URL("https://localhost:\(server.address.port)\(path)")
@@ -46,7 +46,7 @@ import Transport
     return outcome ?? .failure(.timedOut)
   }
 
-  @Test func `an administrator sees that it lives and is not ready`() throws {
+  @Test func `an administrator sees that the server is live but not ready`() throws {
     let live = try get("/livez", as: certificates.administrator).get()
     #expect(live.status == .ok && live.body == "ok")
     #expect(!server.isReady)
@@ -62,14 +62,14 @@ import Transport
       "apiserver_request_total{code=\"200\",group=\"\",resource=\"\","
       + "subresource=\"\",verb=\"GET\",version=\"\"} 1"
     #expect(lines.contains { $0 == count })
-    // The one that asks.
+    // This is the metrics request itself.
     #expect(
       lines.contains { $0 == "apiserver_current_inflight_requests{request_kind=\"readOnly\"} 1" })
     #expect(lines.contains { $0.hasPrefix("apiserver_request_duration_seconds_bucket{") })
     #expect(lines.contains { $0.hasPrefix("process_resident_memory_bytes ") })
   }
 
-  @Test func `a certificate of another authority is refused in the handshake`() throws {
+  @Test func `a certificate from another CA is rejected in the handshake`() throws {
     let other = try ServingCertificates()
     let outcome = try get("/livez", as: other.administrator)
     guard case .failure = outcome else {
@@ -79,47 +79,48 @@ import Transport
   }
 
   @Test(arguments: [(3 << 20) + 1, 14_000_000])
-  func `a body of more than 3 MiB is answered with 413`(_ count: Int) throws {
+  func `a body larger than 3 MiB is rejected with 413`(_ count: Int) throws {
     let body = Bytes([UInt8](repeating: UInt8(ascii: "x"), count: count))
-    let answer = try get(
+    let response = try get(
       "/api/v1/namespaces/default/pods", as: certificates.administrator, method: "POST", body: body
     ).get()
-    #expect(answer.status == .contentTooLarge)
-    #expect(answer.body.text.contains("\"reason\":\"RequestEntityTooLarge\""))
-    #expect(answer.body.text.contains("Request entity too large: limit is 3145728"))
+    #expect(response.status == .contentTooLarge)
+    #expect(response.body.text.contains("\"reason\":\"RequestEntityTooLarge\""))
+    #expect(response.body.text.contains("Request entity too large: limit is 3145728"))
   }
 
-  @Test func `it stops although requests wait for the store`() throws {
-    var answered: Result<HTTPResponse, HTTPClientError>?
+  @Test func `the server stops even while requests wait for the store`() throws {
+    var result: Result<HTTPResponse, HTTPClientError>?
     let tls = try TLSContext(
       .client(
-        certificates.administrator, trustedFile: certificates.authorityFile,
+        certificates.administrator, trustedFile: certificates.caFile,
         protocols: ["http/1.1"]))
     let http = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls))
     let url = try URL("https://localhost:\(server.address.port)/api/v1/nodes/none")
-    http.send("GET", url, timeout: .seconds(30)) { answered = $0 }
+    http.send("GET", url, timeout: .seconds(30)) { result = $0 }
     var hasStopped = false
     loop.schedule(after: .milliseconds(200)) { [server] in server.stop { hasStopped = true } }
-    #expect(loop.run(atMost: .seconds(20)) { hasStopped && answered != nil })
+    #expect(loop.run(atMost: .seconds(20)) { hasStopped && result != nil })
   }
 }
 
-/// An authority with a server's and an administrator's certificate, as files that go with it.
+/// A CA with a server certificate and an administrator certificate, in files that are removed with
+/// it.
 final class ServingCertificates {
   let server: TLSCredentials
   let administrator: TLSCredentials
-  let authorityFile: String
-  private let folder: String
+  let caFile: String
+  private let directory: String
 
   init() throws {
-    folder = "/tmp/keelson-test-\(Machine.processID)-\(Machine.randomWord())"
-    try Files.makeFolder(folder)
-    authorityFile = folder + "/ca.crt"
+    directory = "/tmp/keelson-test-\(Machine.processID)-\(Machine.randomWord())"
+    try Files.makeDirectory(directory)
+    caFile = directory + "/ca.crt"
     let now = Machine.wallTime()
     let validity = Duration.seconds(3600)
-    let authority = try CertificateAuthority.make(
+    let authority = try CertificateAuthority.create(
       commonName: "test API CA", now: now, validity: validity)
-    try Files.replace(authorityFile, with: authority.certificate.pem())
+    try Files.replace(caFile, with: authority.certificate.pem())
     var files: [TLSCredentials] = []
     let profiles = [
       CertificateProfile(
@@ -132,7 +133,7 @@ final class ServingCertificates {
     for (number, profile) in profiles.enumerated() {
       let issued = try authority.issue(profile)
       let credentials = TLSCredentials(
-        certificateFile: "\(folder)/\(number).crt", privateKeyFile: "\(folder)/\(number).key")
+        certificateFile: "\(directory)/\(number).crt", privateKeyFile: "\(directory)/\(number).key")
       try Files.replace(credentials.privateKeyFile, with: issued.key.pem())
       try Files.replace(credentials.certificateFile, with: issued.certificate.pem())
       files.append(credentials)
@@ -143,9 +144,9 @@ final class ServingCertificates {
 
   deinit {
     do {
-      try Files.removeTree(folder)
+      try Files.removeTree(directory)
     } catch {
-      // A left-over folder under /tmp harms no test.
+      // A leftover directory in /tmp does not affect other tests.
       return
     }
   }

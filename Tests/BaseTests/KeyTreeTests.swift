@@ -1,8 +1,9 @@
 import Base
 import Testing
 
-@Suite struct `Key tree against a sorted array` {
-  /// Keys that share long prefixes, are prefixes of each other, hold zeros, or are few bytes long.
+@Suite struct `Key tree compared with a sorted array` {
+  /// Returns keys that share long prefixes, are prefixes of each other, contain zeros, or are very
+  /// short.
   private static func key(_ random: inout PRNG) -> Bytes {
     let number = random.below(900)
     switch random.below(5) {
@@ -17,7 +18,7 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...12)
-  func `every operation agrees`(seed: UInt64) {
+  func `every tree operation matches the model`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var tree = KeyTree()
     var model: [Bytes: UInt64] = [:]
@@ -40,31 +41,31 @@ import Testing
     #expect(tree.count == 0 && tree.countedTotal == 0)
   }
 
-  /// Hints grow stale here: between a prefetch and its use, leaves split, merge and are freed.
+  /// Hints become stale here: between a prefetch and its use, leaves are split, merged and freed.
   @Test(arguments: UInt64(1)...6)
-  func `a prefetch changes no answer and no count`(seed: UInt64) {
+  func `a prefetch changes no result and no count`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var tree = KeyTree()
     var model: [Bytes: UInt64] = [:]
     var prefetch = Prefetch()
-    var (known, foretold) = (0, 0)
+    var (known, predicted) = (0, 0)
     for round in 0..<400 {
       let keys = (0..<32).map { _ in Self.key(&random) }
       let likely = Set(tree.prefetch(keys, by: &prefetch))
       known += keys.count { model[$0] != nil }
-      foretold += keys.count { model[$0].map(likely.contains) == true }
-      for (place, key) in keys.enumerated() {
+      predicted += keys.count { model[$0].map(likely.contains) == true }
+      for (position, key) in keys.enumerated() {
         #expect(tree.find(key) == model[key])
-        if round / 100 == 2, place > 8 {
+        if round / 100 == 2, position > 8 {
           #expect(tree.remove(key) == model.removeValue(forKey: key))
         } else {
-          let value = UInt64(round << 8 | place) | (random.below(3) == 0 ? KeyTree.uncounted : 0)
+          let value = UInt64(round << 8 | position) | (random.below(3) == 0 ? KeyTree.uncounted : 0)
           #expect(tree.set(key, to: value) == model.updateValue(value, forKey: key))
         }
       }
       if round % 10 == 0 { Self.compare(tree, model, &random) }
     }
-    #expect(known > 1_000 && foretold > known * 3 / 4)
+    #expect(known > 1_000 && predicted > known * 3 / 4)
   }
 
   private static func compare(
@@ -90,7 +91,7 @@ import Testing
       tree.countedTotal == sorted.filter { $0.value & KeyTree.uncounted == 0 }.count)
   }
 
-  @Test func `keys in order and in reverse`() {
+  @Test func `keys can be inserted in ascending and descending order`() {
     for reversed in [false, true] {
       var tree = KeyTree()
       for number in 0..<20_000 {
@@ -107,7 +108,7 @@ import Testing
     }
   }
 
-  @Test func `large keys come and go`() {
+  @Test func `large keys can be inserted and removed`() {
     var tree = KeyTree()
     for round in 0..<3 {
       for size in stride(from: 1, through: 9000, by: 37) {

@@ -9,15 +9,16 @@ func fixture(_ name: String) -> URL {
     path: "../../Fixtures/expressions/" + name)
 }
 
-func evaluate(_ expression: CEL.Expression, _ values: [String: Value] = [:]) throws(EvaluationError)
+func evaluate(_ expression: CEL.CELExpression, _ values: [String: Value] = [:])
+  throws(CELRuntimeError)
   -> Value
 {
   var budget: UInt64 = 1_000_000
   return try expression.evaluate(values, budget: &budget)
 }
 
-/// What Kubernetes made of expressions is replayed through a policy, in APITests.
-@Suite struct `Expressions as they were recorded` {
+/// The results recorded from Kubernetes are replayed through a policy in APITests.
+@Suite struct `Recorded CEL results` {
   private func plain(_ value: Value) -> JSONValue {
     switch value {
     case .map(let map):
@@ -31,7 +32,7 @@ func evaluate(_ expression: CEL.Expression, _ values: [String: Value] = [:]) thr
     }
   }
 
-  @Test func `from CEL for C++`() throws {
+  @Test func `results match those recorded from CEL for C++`() throws {
     let file =
       ProcessInfo.processInfo.environment["KEELSON_EXPRESSIONS"].map { URL(filePath: $0) }
       ?? fixture("cel.jsonl")
@@ -39,7 +40,7 @@ func evaluate(_ expression: CEL.Expression, _ values: [String: Value] = [:]) thr
     for line in try Data(contentsOf: file).split(separator: UInt8(ascii: "\n")) {
       let record = try JSONValue(parsing: Bytes(Array(line)))
       let text = try #require(record[0]?.string)
-      let expression = try? CEL.Expression(text)
+      let expression = try? CEL.CELExpression(text)
       let outcome = expression.map { (try? evaluate($0)).map(plain) ?? "failed" } ?? "refused"
       #expect(outcome.text() == record[1]?.text(), "\(text)")
       outcomes[outcome[0] ?? outcome, default: 0] += 1

@@ -4,7 +4,7 @@ import JSON
 import Linux
 import Testing
 
-@Suite struct `Tokens signed on P-256` {
+@Suite struct `Tokens signed with P-256` {
   // RFC 7515 appendix A.3: the key as PEM, and the token.
   private static let rfcKey: Bytes = """
     -----BEGIN PUBLIC KEY-----
@@ -19,7 +19,8 @@ import Testing
     + ".DtEhU3ljbEg8L38VWAfUAqOyKAM6-Xx-F4GawxaepmXFCgfTjDxw5djxLa8ISlSA"
     + "pmWQxfKTUJqPP3-Kg6NU1Q"
 
-  // Made by PyJWT 2 with a key of the Python package cryptography, `kid` as Kubernetes derives it.
+  // Created by PyJWT 2 with a key from the Python package cryptography. `kid` is derived as in
+  // Kubernetes.
   private static let foreignKey: Bytes = """
     -----BEGIN EC PRIVATE KEY-----
     MHcCAQEEIBKqVQuiku07Rl4g4gtJIkJaSVAWohwzlE6OcYBqJu9AoAoGCCqGSM49
@@ -47,7 +48,7 @@ import Testing
     -----END PUBLIC KEY-----
     """
 
-  @Test func `the RFC's token is believed under the RFC's key`() throws {
+  @Test func `the RFC 7515 example token is verified with the example key`() throws {
     let verifier = try TokenVerifier([PublicKey(pem: Self.rfcKey)])
     let claims = try JSONValue(parsing: verifier.claims(of: Self.rfcToken))
     #expect(claims["iss"]?.string == "joe")
@@ -55,7 +56,7 @@ import Testing
   }
 
   /// x and y of the key in RFC 7515 appendix A.3.1.
-  @Test func `the RFC's key is told as the RFC writes it`() throws {
+  @Test func `the key set encodes the RFC 7515 example key as in the RFC`() throws {
     let verifier = try TokenVerifier([PublicKey(pem: Self.rfcKey)])
     let key = try JSONValue(parsing: verifier.keySet())["keys"]?[0]
     #expect(key?["x"] == "f83OJ3D2xF1Bg8vub9tLe1gHMzV76e8Tus9uPHvRVEU")
@@ -64,14 +65,14 @@ import Testing
     #expect(try key?["kid"]?.string == PublicKey(pem: Self.rfcKey).tokenKeyID())
   }
 
-  @Test func `a token of PyJWT is believed, by its key or without one named`() throws {
+  @Test func `a token is verified by its key ID, or against all keys if it has none`() throws {
     let key = try PublicKey(pem: Self.foreignKey)
     #expect(try key.tokenKeyID() == Self.foreignKeyID)
     let other = try PublicKey(pem: Self.rfcKey)
     let claims = try TokenVerifier([other, key]).claims(of: Self.foreignToken)
     #expect(
       try JSONValue(parsing: claims)["sub"]?.string == "system:serviceaccount:default:default")
-    // The RFC's token names no key: each is tried.
+    // The RFC's token has no key ID, so each key is tried.
     #expect(throws: Never.self) { try TokenVerifier([key, other]).claims(of: Self.rfcToken) }
     #expect(throws: TokenError.unknownKey(Self.foreignKeyID)) {
       try TokenVerifier([other]).claims(of: Self.foreignToken)
@@ -81,7 +82,7 @@ import Testing
     }
   }
 
-  @Test func `openssl finds our signature good`() throws {
+  @Test func `openssl verifies the signature of a token`() throws {
     let tool = try OpenSSLTool()
     let key = try PrivateKey.generate()
     let token = try TokenSigner(key).token(claims: #"{"sub":"alice"}"#)
@@ -98,7 +99,7 @@ import Testing
     #expect(head == ["alg": "ES256", "kid": .string(try PublicKey(of: key).tokenKeyID())])
   }
 
-  /// ECDSA-Sig-Value (RFC 3279 section 2.2.3) by hand.
+  /// Encodes an ECDSA-Sig-Value (RFC 3279 section 2.2.3).
   private static func der(_ signature: Bytes) -> Bytes {
     func integer(_ bytes: [UInt8]) -> [UInt8] {
       var digits = Array(bytes.drop { $0 == 0 })
@@ -109,7 +110,7 @@ import Testing
     return Bytes([0x30, UInt8(content.count)] + content)
   }
 
-  @Test func `keys of before are believed beside the present one`() throws {
+  @Test func `tokens signed with an old key are accepted along with the current key`() throws {
     let old = try PrivateKey.generate()
     let new = try PrivateKey.generate()
     let verifier = try TokenVerifier([PublicKey(of: new), PublicKey(of: old)])
@@ -123,7 +124,7 @@ import Testing
     }
   }
 
-  @Test func `what is signed otherwise, or not at all, is not believed`() throws {
+  @Test func `a token with another algorithm or without a signature is rejected`() throws {
     let verifier = try TokenVerifier([PublicKey(pem: Self.rfcKey)])
     #expect(throws: TokenError.unsupportedAlgorithm("HS256")) {
       try verifier.claims(of: Self.symmetricToken)
@@ -144,19 +145,19 @@ import Testing
     }
   }
 
-  @Test func `no byte of a token can be another`() throws {
+  @Test func `changing any byte of a token makes it invalid`() throws {
     let verifier = try TokenVerifier([PublicKey(pem: Self.foreignKey)])
     let bytes = Array(Self.foreignToken.utf8)
     var random = PRNG(seed: 7)
-    for place in bytes.indices {
+    for index in bytes.indices {
       var changed = bytes
-      repeat { changed[place] = UInt8(33 + random.below(94)) } while changed == bytes
+      repeat { changed[index] = UInt8(33 + random.below(94)) } while changed == bytes
       let token = String(decoding: changed, as: UTF8.self)
       #expect(throws: TokenError.self) { try verifier.claims(of: token) }
     }
   }
 
-  @Test func `keys of other curves and texts that are no keys are refused`() throws {
+  @Test func `keys on other curves and invalid PEM are rejected`() throws {
     #expect(throws: CryptoError.self) { try TokenVerifier([PublicKey(pem: Self.curveP384)]) }
     #expect(throws: CryptoError.self) { try PublicKey(pem: "no key") }
     #expect(throws: CryptoError.self) { try PublicKey(pem: "") }

@@ -3,8 +3,8 @@ import Cryptography
 import Linux
 import Testing
 
-/// Who is believed, as Go's crypto/x509 decides it, and so etcd and kube-apiserver.
-@Suite struct `Trust in certificates` {
+/// Trust decisions must match Go's crypto/x509, which etcd and kube-apiserver use.
+@Suite struct `Certificate trust` {
   private let tool: OpenSSLTool
   private let root: CertificateAuthority
   /// Signed by `root`.
@@ -57,8 +57,8 @@ import Testing
       privateKeyFile: try tool.write(name + ".key", issued.key.pem()))
   }
 
-  /// Whom a server with this file of authorities takes the client for; throws where either side
-  /// refuses the other.
+  /// Returns the client's user name as seen by a server with this CA bundle. Throws if either side
+  /// rejects the other.
   private func user(
     client: TLSCredentials, server: TLSCredentials, trusted: String
   ) throws -> String? {
@@ -67,37 +67,37 @@ import Testing
     let taker = try TLSContext(.server(server, trustedFile: trusted)).makeSession()
     for _ in 0..<6 {
       let isOpen = try caller.handshake()
-      Self.carry(caller, taker)
+      Self.transfer(caller, taker)
       let isTaken = try taker.handshake()
-      Self.carry(taker, caller)
+      Self.transfer(taker, caller)
       if isOpen && isTaken { return taker.peer?.commonName }
     }
     Issue.record("no end of the handshake")
     return nil
   }
 
-  private static func carry(_ source: TLSSession, _ target: TLSSession) {
+  private static func transfer(_ source: TLSSession, _ target: TLSSession) {
     var buffer = ByteBuffer()
     source.takeOutput(into: &buffer)
     target.receive(buffer.take())
   }
 
-  @Test func `an authority that another one signed is an anchor by itself`() throws {
+  @Test func `an intermediate CA can be a trust anchor without its root`() throws {
     let server = try issue("server", by: intermediate)
     let client = try issue("client", by: intermediate)
     let trusted = tool.path("middle.crt")
     #expect(try user(client: client, server: server, trusted: trusted) == "client")
-    // Above it nobody is believed.
+    // Certificates that the root signed directly are not trusted.
     let other = try issue("other", by: root)
     #expect(throws: TLSError.self) {
       try self.user(client: other, server: server, trusted: trusted)
     }
   }
 
-  /// `openssl x509 -text` writes such files, and editors on Windows such lines.
-  @Test func `a file of authorities may hold words, an expired one and CRLF`() throws {
+  /// `openssl x509 -text` writes such files, and Windows editors write CRLF.
+  @Test func `a CA bundle may contain comments, an expired CA and CRLF line endings`() throws {
     let now = Machine.wallTime().milliseconds
-    let past = try CertificateAuthority.make(
+    let past = try CertificateAuthority.create(
       commonName: "middle", now: WallTime(milliseconds: now - 864_000_000), validity: .seconds(60))
     let parts = [
       "# authorities of the test\nCertificate:\n    Data: an expired one of the same name",
@@ -114,8 +114,8 @@ import Testing
     #expect(try user(client: server, server: client, trusted: trusted) == "server")
   }
 
-  /// Go looks at extended key usages alone (x509.Certificate.Verify with KeyUsages), and takes
-  /// `anyExtendedKeyUsage` for all.
+  /// Go checks only extended key usages (x509.Certificate.Verify with KeyUsages), and
+  /// `anyExtendedKeyUsage` allows all of them.
   @Test(arguments: [
     ("keyUsage=critical,keyEncipherment", true),
     ("keyUsage=critical,keyEncipherment\nextendedKeyUsage=clientAuth", true),
@@ -125,7 +125,9 @@ import Testing
     ("extendedKeyUsage=serverAuth", false),
     ("keyUsage=critical,digitalSignature\nextendedKeyUsage=codeSigning", false),
   ])
-  func `what a client's certificate is good for`(_ extensions: String, _ isGood: Bool) throws {
+  func `only the extended key usage decides whether a client certificate is accepted`(
+    _ extensions: String, _ isAccepted: Bool
+  ) throws {
     _ = try tool.write("client.ext", Bytes(extensions + "\n"))
     try Self.check(
       tool.run([
@@ -141,7 +143,7 @@ import Testing
       certificateFile: tool.path("c.crt"), privateKeyFile: tool.path("c.key"))
     let server = try issue("server", by: root)
     let trusted = tool.path("root.crt")
-    if isGood {
+    if isAccepted {
       #expect(try user(client: client, server: server, trusted: trusted) == "someone")
     } else {
       #expect(throws: TLSError.self) {
@@ -155,8 +157,10 @@ import Testing
     ["pkcs8", "-topk8", "-in", "middle.key", "-out", "locked.key", "-passout", "pass:secret"],
     ["ec", "-aes128", "-in", "middle.key", "-out", "locked.key", "-passout", "pass:secret"],
   ])
-  func `an encrypted key is refused by name wherever keys are read`(_ making: [String]) throws {
-    try Self.check(tool.run(making))
+  func `every key loader rejects an encrypted key with an error that names the file`(
+    _ arguments: [String]
+  ) throws {
+    try Self.check(tool.run(arguments))
     let path = tool.path("locked.key")
     let locked = CryptoError.encryptedKey(path: path)
     let pem = try Files.read(path)

@@ -5,7 +5,7 @@ import Protobuf
 import Testing
 
 /// Messages that Google's protobuf library encoded (Fixtures/etcd-messages/generate.py).
-@Suite struct `Messages from Google's library` {
+@Suite struct `Messages from Google's protobuf library` {
   private struct Vector: CustomStringConvertible {
     let name: String
     let bytes: Bytes
@@ -23,7 +23,7 @@ import Testing
     }
   }
 
-  @Test func `are read, and written back byte for byte`() throws {
+  @Test func `are decoded, and encoded again byte for byte`() throws {
     let vectors = try vectors()
     #expect(Set(vectors.map(\.name)) == Set(messageTypes.keys))
     for vector in vectors {
@@ -34,14 +34,14 @@ import Testing
     }
   }
 
-  @Test func `mutated ones never trap, and what is read is written back the same`() throws {
+  @Test func `mutated messages never crash, and those that decode also round-trip`() throws {
     var random = PRNG(seed: 3)
     var read = 0
     for vector in try vectors() where !vector.bytes.isEmpty {
       let type = try #require(messageTypes[vector.name])
       for _ in 0..<40 {
         let mutated = mutate(vector.bytes.array, &random)
-        if try readsBack(type, mutated) { read += 1 }
+        if try roundTrips(type, mutated) { read += 1 }
       }
     }
     #expect(read > 1_000)
@@ -50,19 +50,19 @@ import Testing
   private func mutate(_ bytes: [UInt8], _ random: inout PRNG) -> Bytes {
     var bytes = bytes
     for _ in 0..<Int.random(in: 1...3, using: &random) where !bytes.isEmpty {
-      let place = Int.random(in: 0..<bytes.count, using: &random)
+      let index = Int.random(in: 0..<bytes.count, using: &random)
       switch Int.random(in: 0..<4, using: &random) {
-      case 0: bytes[place] = UInt8.random(in: 0...255, using: &random)
-      case 1: bytes[place] ^= 1 << UInt8.random(in: 0..<8, using: &random)
-      case 2: bytes.remove(at: place)
-      default: bytes.removeLast(bytes.count - place)
+      case 0: bytes[index] = UInt8.random(in: 0...255, using: &random)
+      case 1: bytes[index] ^= 1 << UInt8.random(in: 0..<8, using: &random)
+      case 2: bytes.remove(at: index)
+      default: bytes.removeLast(bytes.count - index)
       }
     }
     return Bytes(bytes)
   }
 
-  /// Whether `bytes` are a message; then its encoding must give it again.
-  private func readsBack<Message: ProtobufMessage>(
+  /// Returns whether `bytes` decode as a message. If they do, checks that the message round-trips.
+  private func roundTrips<Message: ProtobufMessage>(
     _ type: Message.Type, _ bytes: Bytes
   ) throws -> Bool {
     let message: Message
@@ -76,15 +76,15 @@ import Testing
   }
 }
 
-/// Bytes seen on the wire: the requests that etcdctl 3.4 sends and the answers of etcd 3.4.
-@Suite struct `Messages off the wire` {
-  @Test func `etcd's answer to a get has its fields where they belong`() throws {
+/// Captured bytes: requests from etcdctl 3.4 and responses from etcd 3.4.
+@Suite struct `Captured messages` {
+  @Test func `etcd's response to a get is decoded into the correct fields`() throws {
     // `etcdctl get a -w protobuf` against etcd 3.4.23.
-    let answer = try #require(
+    let encodedResponse = try #require(
       Hex.decode(
         "0a1908f48ef88ac2c380a5531095a6a181bda2e78bb501180520021"
           + "20c0a016110021802" + "20012a0131" + "2001"))
-    let response = try RangeResponse(decoding: answer)
+    let response = try RangeResponse(decoding: encodedResponse)
     #expect(
       response.header
         == ResponseHeader(
@@ -94,6 +94,6 @@ import Testing
       response.kvs
         == [KeyValue(key: "a", createRevision: 2, modRevision: 2, version: 1, value: "1")])
     #expect(response.count == 1 && !response.more)
-    #expect(response.encoded == answer)
+    #expect(response.encoded == encodedResponse)
   }
 }

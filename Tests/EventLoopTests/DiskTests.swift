@@ -3,7 +3,7 @@ import EventLoop
 import Linux
 import Testing
 
-@Suite final class `The disk behind its thread` {
+@Suite final class `The disk thread` {
   private let root: String
   private let loop: EventLoop
   private let disk: DiskThread
@@ -15,7 +15,7 @@ import Testing
 
   init() throws {
     root = "/tmp/keelson-disk-\(Machine.processID)-\(Machine.randomWord())"
-    try Files.makeFolder(root)
+    try Files.makeDirectory(root)
     loop = try EventLoop()
     let outcomes = Outcomes()
     self.outcomes = outcomes
@@ -29,23 +29,24 @@ import Testing
     do {
       try Files.removeTree(root)
     } catch {
-      // A left-over folder under /tmp harms no test.
+      // A leftover directory under /tmp affects no test.
       return
     }
   }
 
-  /// Submits and waits for the outcome.
+  /// Submits the operations and waits for the outcome.
   private func run(_ operations: [DiskOperation]) -> DiskError? {
     let token = UInt64(outcomes.list.count)
     disk.submit(operations, token: DiskToken(token))
-    let hasCome = loop.run(atMost: .seconds(10)) { self.outcomes.list.count > token }
-    #expect(hasCome)
+    let hasCompleted = loop.run(atMost: .seconds(10)) { self.outcomes.list.count > token }
+    #expect(hasCompleted)
     #expect(outcomes.list.last?.token == token)
     return outcomes.list.last?.error
   }
 
-  @Test func `a created file is zeros that take up their space`() throws {
-    #expect(run([.makeFolder("wal"), .create("wal/a", size: 3 << 20), .syncFolder("wal")]) == nil)
+  @Test func `a created file is filled with zeros and has its space allocated`() throws {
+    #expect(
+      run([.makeDirectory("wal"), .create("wal/a", size: 3 << 20), .syncDirectory("wal")]) == nil)
     #expect(try disk.size("wal/a") == 3 << 20)
     let status = try Files.status(root + "/wal/a")
     #expect(status.allocatedBytes >= 3 << 20)
@@ -53,12 +54,12 @@ import Testing
     #expect(bytes.count == 3 << 20 && bytes.array.allSatisfy { $0 == 0 })
   }
 
-  @Test func `writes land where they belong and survive a rename`() throws {
+  @Test func `writes are stored at their offsets and survive a rename`() throws {
     #expect(
       run([
         .create("a", size: 100), .write("a", offset: 10, "ten"), .write("a", offset: 98, "end+"),
         .sync("a"), .rename("a", to: "b"), .write("b", offset: 0, "new"), .sync("b"),
-        .syncFolder(nil),
+        .syncDirectory(nil),
       ]) == nil)
     #expect(try disk.list(nil) == ["b"])
     #expect(try disk.size("b") == 102)
@@ -68,7 +69,7 @@ import Testing
     #expect(try disk.read("b", offset: 102, count: 1).isEmpty)
   }
 
-  @Test func `a rename over a file that is in use leaves the new one`() throws {
+  @Test func `a rename over an open file replaces it with the new file`() throws {
     #expect(
       run([
         .create("a", size: 0), .write("a", offset: 0, "old"), .create("b", size: 0),
@@ -79,7 +80,7 @@ import Testing
     #expect(try disk.read("a", offset: 0, count: 10) == Bytes([0, 0]))
   }
 
-  @Test func `the first failure ends a submission and names the file`() throws {
+  @Test func `the first failure aborts a submission, and the error names the file`() throws {
     let error = run([
       .create("a", size: 1), .write("missing", offset: 0, "x"), .write("a", offset: 0, "never"),
     ])
@@ -89,14 +90,14 @@ import Testing
     #expect(try disk.read("a", offset: 0, count: 10) == "Z")
   }
 
-  @Test func `a full disk is no space`() throws {
+  @Test func `a full disk causes a noSpace error`() throws {
     // full(4): every write to it fails with ENOSPC.
     try Files.makeLink(root + "/full", to: "/dev/full")
     #expect(run([.write("full", offset: 0, "x")]) == .noSpace("full"))
   }
 
-  @Test func `a device that fails is the kernel's number`() throws {
-    // proc(5): address 0 of this process is mapped to nothing, so access to it fails with EIO.
+  @Test func `an I/O error is reported with the kernel's errno`() throws {
+    // proc(5): address 0 of this process is unmapped, so access to it fails with EIO.
     try Files.makeLink(root + "/broken", to: "/proc/self/mem")
     #expect(
       run([.write("broken", offset: 0, "x")])
@@ -106,7 +107,7 @@ import Testing
     }
   }
 
-  @Test func `submissions are answered in order`() throws {
+  @Test func `submissions complete in order`() throws {
     #expect(run([.create("a", size: 0)]) == nil)
     for number in 1...500 {
       let byte = Bytes([UInt8(truncatingIfNeeded: number)])
@@ -119,7 +120,7 @@ import Testing
     #expect(try disk.size("a") == 501)
   }
 
-  @Test func `more files than are kept open still work`() throws {
+  @Test func `operations work on more files than the thread keeps open`() throws {
     let files = (0..<200).map { FilePath("f\($0)") }
     for file in files { #expect(run([.create(file, size: 0)]) == nil) }
     for (number, file) in files.enumerated() {
@@ -132,7 +133,7 @@ import Testing
     #expect(try disk.list("no/such/folder").isEmpty)
   }
 
-  @Test func `a folder of nothing is refused`() {
+  @Test func `a root directory that does not exist is rejected`() {
     #expect(throws: Errno.notFound) {
       _ = try DiskThread(root: self.root + "/nothing", loop: self.loop) { _, _ in }
     }

@@ -5,12 +5,12 @@ import Testing
 
 @testable import EventLoop
 
-@Suite struct `One loop` {
+@Suite struct `The event loop` {
   private func finishes(_ loop: EventLoop, _ isDone: () -> Bool) -> Bool {
     loop.run(atMost: .seconds(10), until: isDone)
   }
 
-  @Test func `timers fire in the order of their deadlines, equal ones as they were set`() throws {
+  @Test func `timers fire in deadline order, and equal deadlines in scheduling order`() throws {
     let loop = try EventLoop()
     var fired: [Int] = []
     loop.schedule(after: .milliseconds(30)) { fired.append(3) }
@@ -27,22 +27,22 @@ import Testing
     #expect(fired == Array(0..<100))
   }
 
-  @Test func `a timer does not fire early, nor after it was cancelled`() throws {
+  @Test func `a timer does not fire early, or after it is cancelled`() throws {
     let loop = try EventLoop()
     var firedAt: Instant?
-    var hasWrongFired = false
+    var hasCancelledTimerFired = false
     let start = Machine.now()
-    let cancelled = loop.schedule(after: .milliseconds(5)) { hasWrongFired = true }
+    let cancelled = loop.schedule(after: .milliseconds(5)) { hasCancelledTimerFired = true }
     loop.schedule(after: .milliseconds(20)) { firedAt = Machine.now() }
     #expect(loop.cancel(cancelled))
     #expect(!loop.cancel(cancelled))
     #expect(finishes(loop) { firedAt != nil })
-    #expect(!hasWrongFired)
+    #expect(!hasCancelledTimerFired)
     if let firedAt { #expect(firedAt - start >= .milliseconds(20)) }
     #expect(loop.timerCount == 0)
   }
 
-  @Test func `cancelled timers leave no heap behind`() {
+  @Test func `cancelled timers do not accumulate in the heap`() {
     var queue = TimerQueue()
     var fired: [Int] = []
     let kept = queue.add(Instant(nanoseconds: 1_000_000)) { fired.append(1) }
@@ -61,7 +61,7 @@ import Testing
     #expect(!isStillSet)
   }
 
-  @Test func `a repeating timer keeps its rate and stops`() throws {
+  @Test func `a repeating timer keeps its rate, and stops when it is cancelled`() throws {
     let loop = try EventLoop()
     var count = 0
     let start = Machine.now()
@@ -72,31 +72,31 @@ import Testing
     #expect(loop.timerCount == 0)
   }
 
-  @Test func `a turn's phases run in order`() throws {
+  @Test func `the phases of a loop iteration run in order`() throws {
     let loop = try EventLoop()
     var events: [String] = []
-    loop.onTurnEnd { if loop.turnCount == 1 { events.append("hook 1") } }
-    loop.onTurnEnd {
-      if loop.turnCount == 1 {
+    loop.onEveryIterationEnd { if loop.iterationCount == 1 { events.append("hook 1") } }
+    loop.onEveryIterationEnd {
+      if loop.iterationCount == 1 {
         events.append("hook 2")
-        loop.atTurnEnd { events.append("work of a hook") }
+        loop.atIterationEnd { events.append("work of a hook") }
       }
     }
     loop.submitLocally {
       events.append("submitted")
-      loop.atTurnEnd {
+      loop.atIterationEnd {
         events.append("turn end")
-        loop.atTurnEnd { events.append("turn end's own") }
+        loop.atIterationEnd { events.append("turn end's own") }
       }
     }
-    #expect(finishes(loop) { loop.turnCount == 1 })
+    #expect(finishes(loop) { loop.iterationCount == 1 })
     #expect(
       events == [
         "submitted", "hook 1", "hook 2", "turn end", "work of a hook", "turn end's own",
       ])
   }
 
-  @Test func `work submitted by other threads arrives once, in each thread's order`() throws {
+  @Test func `work submitted by other threads runs once, in each thread's order`() throws {
     let loop = try EventLoop()
     let received = Shared<[Int: [Int]]>([:])
     for thread in 0..<4 {
@@ -111,27 +111,28 @@ import Testing
     for thread in 0..<4 { #expect(received.change { $0[thread] } == Array(0..<5000)) }
   }
 
-  @Test func `a sleeping loop wakes for another thread`() throws {
+  @Test func `a sleeping loop wakes up when another thread submits work`() throws {
     let loop = try EventLoop()
     let isOnLoop = Shared<Bool?>(nil)
     try Thread.start(name: "sender") {
       let isHere = loop.isOnLoop
       loop.submit { isOnLoop.change { $0 = !isHere && loop.isOnLoop } }
     }
-    // No timer but the test's own bound.
+    // The only timer is the test's own timeout.
     #expect(finishes(loop) { isOnLoop.change { $0 } != nil })
     #expect(isOnLoop.change { $0 } == true)
   }
 
-  @Test func `work that submits work without end leaves the descriptors their turn`() throws {
+  @Test func `work that endlessly submits more work does not starve timers and descriptors`() throws
+  {
     let loop = try EventLoop()
     var isRunning = true
     var rounds = 0
-    func again() {
+    func resubmit() {
       rounds += 1
-      if isRunning { loop.submitLocally { again() } }
+      if isRunning { loop.submitLocally { resubmit() } }
     }
-    again()
+    resubmit()
     var hasFired = false
     loop.schedule(after: .milliseconds(10)) { hasFired = true }
     #expect(finishes(loop) { hasFired })
@@ -148,7 +149,7 @@ import Testing
     #expect(finishes(loop) { isDone })
   }
 
-  @Test func `another thread's touch traps`() async {
+  @Test func `using the loop from another thread traps`() async {
     await #expect(processExitsWith: .failure) {
       let loop = try EventLoop()
       let isDone = Shared(false)
@@ -160,7 +161,7 @@ import Testing
     }
   }
 
-  @Test func `a source is told again while it does not read`() throws {
+  @Test func `a source is notified repeatedly while it does not read`() throws {
     let loop = try EventLoop()
     let pipe = try Pipe()
     try pipe.writer.write("x")
@@ -173,7 +174,7 @@ import Testing
     loop.deregister(pipe.reader.rawValue)
   }
 
-  @Test func `signals to the loop's thread are its events`() throws {
+  @Test func `signals to the loop's thread are delivered as events`() throws {
     let loop = try EventLoop()
     var received: [Signal] = []
     let source = try SignalSource([.user1, .user2], loop: loop) { received.append($0) }
@@ -184,54 +185,54 @@ import Testing
     source.close()
   }
 
-  @Test func `the end of a process is an event`() throws {
+  @Test func `the exit of a process is delivered as an event`() throws {
     let loop = try EventLoop()
     let process = try Process.spawn(ProcessSpecification("/bin/sleep", ["100"]))
-    var hasEnded = false
-    let watcher = try ProcessWatcher(pid: process.pid, loop: loop) { hasEnded = true }
-    #expect(!loop.run(atMost: .milliseconds(20)) { hasEnded })
+    var hasExited = false
+    let watcher = try ProcessWatcher(pid: process.pid, loop: loop) { hasExited = true }
+    #expect(!loop.run(atMost: .milliseconds(20)) { hasExited })
     try watcher.signal(.kill)
-    #expect(finishes(loop) { hasEnded })
+    #expect(finishes(loop) { hasExited })
     #expect(try process.wait() == .killed(.kill))
   }
 
-  @Test func `a child's output comes in parts and ends`() throws {
+  @Test func `a child's output is delivered in chunks, followed by end of file`() throws {
     let loop = try EventLoop()
     let pipe = try Pipe()
     var specification = ProcessSpecification("/bin/sh", ["-c", "echo one; echo two"])
     specification.descriptors = [nil, pipe.writer.rawValue, nil]
     let process = try Process.spawn(specification)
     var output = ByteBuffer()
-    var hasEnded = false
+    var hasExited = false
     _ = try ReadSource(pipe.takeReader(), loop: loop) { part in
       guard case .success(let bytes) = part else { return }
       output.write(bytes)
-      hasEnded = bytes.isEmpty
+      hasExited = bytes.isEmpty
     }
-    #expect(finishes(loop) { hasEnded })
+    #expect(finishes(loop) { hasExited })
     #expect(output.bytes == "one\ntwo\n")
     #expect(try process.wait() == .exited(code: 0))
   }
 
-  @Test func `offloaded work runs elsewhere and answers here`() throws {
+  @Test func `offloaded work runs on a worker thread, and completes on the loop`() throws {
     let loop = try EventLoop()
     let pool = try WorkerPool(threads: 3)
-    var answers: [Int] = []
+    var results: [Int] = []
     var wrongThreads = 0
     for number in 0..<200 {
       loop.offload(to: pool) {
         (number * 2, loop.isOnLoop)
       } completion: { value, wasOnLoop in
         if wasOnLoop || !loop.isOnLoop { wrongThreads += 1 }
-        answers.append(value)
+        results.append(value)
       }
     }
-    #expect(finishes(loop) { answers.count == 200 })
-    #expect(answers.sorted() == (0..<200).map { $0 * 2 })
+    #expect(finishes(loop) { results.count == 200 })
+    #expect(results.sorted() == (0..<200).map { $0 * 2 })
     #expect(wrongThreads == 0)
   }
 
-  @Test func `async code runs on the loop's thread to its end`() throws {
+  @Test func `async code runs to completion on the loop's thread`() throws {
     let loop = try EventLoop()
     let value = try loop.runBlocking {
       var sum = 0
@@ -246,7 +247,7 @@ import Testing
     #expect(throws: Errno.exists) { try loop.runBlocking { throw Errno.exists } }
   }
 
-  @Test func `an actor may live on the loop`() throws {
+  @Test func `an actor can use the loop as its executor`() throws {
     let loop = try EventLoop()
     let actor = LoopActor(loop)
     let count = try loop.runBlocking {

@@ -10,13 +10,13 @@ import Testing
     loop = try EventLoop()
   }
 
-  private func finishes(_ isDone: () -> Bool) -> Bool {
+  private func runUntil(_ isDone: () -> Bool) -> Bool {
     loop.run(atMost: .seconds(10), until: isDone)
   }
 
-  /// A connected pair: who connected, and who was accepted.
+  /// Returns a connected client and its accepted server side.
   private func pair(
-    _ host: SocketHost = .loopbackV4, marks: TCPConnection.Marks = .standard
+    _ host: SocketHost = .loopbackV4, marks: TCPConnection.Watermarks = .standard
   ) throws -> (client: Peer, server: Peer) {
     let client = Peer()
     let server = Peer()
@@ -24,51 +24,53 @@ import Testing
       [loop] socket, address in
       do {
         server.connection = try TCPConnection(
-          socket, peer: address, loop: loop, delegate: server, marks: marks)
+          socket, peer: address, loop: loop, delegate: server, watermarks: marks)
       } catch {
         Issue.record("\(error)")
       }
     }
     client.connection = try TCPConnection(
-      to: listener.address, timeout: .seconds(5), loop: loop, delegate: client, marks: marks)
-    #expect(finishes { client.hasConnected && server.connection != nil })
+      to: listener.address, timeout: .seconds(5), loop: loop, delegate: client, watermarks: marks)
+    #expect(runUntil { client.hasConnected && server.connection != nil })
     listener.close()
     return (client, server)
   }
 
   @Test(arguments: [SocketHost.loopbackV4, .loopbackV6])
-  func `bytes pass both ways, then both ends are told`(_ host: SocketHost) throws {
+  func `bytes flow in both directions, and both ends are notified of the close`(_ host: SocketHost)
+    throws
+  {
     let (client, server) = try pair(host)
     client.connection?.write("hello ")
     client.connection?.write("world")
-    #expect(finishes { server.received == "hello world" })
+    #expect(runUntil { server.received == "hello world" })
     #expect(server.connection?.peerAddress == (try client.connection?.localAddress()))
     server.connection?.write("bye")
     server.connection?.close()
-    #expect(finishes { client.hasPeerClosed })
+    #expect(runUntil { client.hasPeerClosed })
     #expect(client.received == "bye")
     client.connection?.close()
-    #expect(finishes { client.reason != nil && server.reason != nil })
+    #expect(runUntil { client.reason != nil && server.reason != nil })
     #expect(client.reason == .peer)
     #expect(server.reason == .local)
   }
 
-  @Test func `a side that has ended its output gets the last words, even while paused`() throws {
+  @Test func `a half-closed side receives the peer's final bytes even while paused`() throws {
     let (client, server) = try pair()
-    client.connection?.deliversRest = true
+    client.connection?.drainsInputOnClose = true
     client.connection?.pauseReading()
     client.connection?.write("question")
-    client.connection?.endOutput()
-    #expect(finishes { server.hasPeerClosed })
+    client.connection?.shutdownOutput()
+    #expect(runUntil { server.hasPeerClosed })
     server.connection?.write("answer")
     server.connection?.close()
-    #expect(finishes { client.reason != nil })
+    #expect(runUntil { client.reason != nil })
     #expect(server.received == "question" && client.received == "answer" && client.reason == .peer)
   }
 
-  /// As Go's servers: `http://0.0.0.0:2379` and `http://[::]:2379` are the same place.
+  /// As in Go's servers, `http://0.0.0.0:2379` and `http://[::]:2379` are equivalent.
   @Test(arguments: [SocketHost.anyV4, .anyV6])
-  func `a wildcard address takes clients of both families`(_ host: SocketHost) throws {
+  func `a wildcard address accepts clients of both families`(_ host: SocketHost) throws {
     var peers: [SocketAddress] = []
     let listener = try TCPListener(on: SocketAddress(host, port: 0), loop: loop) { _, peer in
       peers.append(peer)
@@ -79,35 +81,35 @@ import Testing
       client.connection = try TCPConnection(
         to: SocketAddress(own, port: listener.address.port), timeout: .seconds(5), loop: loop,
         delegate: client)
-      #expect(finishes { client.hasPeerClosed || client.reason != nil })
+      #expect(runUntil { client.hasPeerClosed || client.reason != nil })
       client.connection?.abort()
     }
     #expect(peers.map(\.host) == [.loopbackV4, .loopbackV6])
     listener.close()
   }
 
-  @Test func `a wildcard leaves the other family to who asks for it`() throws {
+  @Test func `a wildcard listener leaves the other family to a listener that requests it`() throws {
     let port = try freeAddress().port
     let all = ["0.0.0.0", "::", "::1"].compactMap { SocketHost($0) }.map {
       SocketAddress($0, port: port)
     }
     #expect(all[0].families(beside: [all[0]]) == .both)
-    #expect(all[1].families(beside: all) == .own)
+    #expect(all[1].families(beside: all) == .addressFamilyOnly)
     #expect(all[1].families(beside: [SocketAddress(.anyV4, port: port &+ 1)]) == .both)
     let first = try Socket.listen(on: all[0], families: all[0].families(beside: all))
     let second = try Socket.listen(on: all[1], families: all[1].families(beside: all))
     #expect(try first.localAddress() == all[0] && second.localAddress() == all[1])
   }
 
-  @Test func `writes of one turn are one segment`() throws {
+  @Test func `writes in one loop iteration are sent as one segment`() throws {
     let (client, server) = try pair()
     for number in 0..<100 { client.connection?.write(Bytes("\(number),")) }
-    #expect(finishes { !server.received.isEmpty })
+    #expect(runUntil { !server.received.isEmpty })
     #expect(server.readCount == 1)
     #expect(server.received.text == (0..<100).map { "\($0)," }.joined())
   }
 
-  @Test func `what was written before connecting leaves afterwards`() throws {
+  @Test func `bytes written before connecting are sent afterwards`() throws {
     let server = Peer()
     let client = Peer()
     let listener = try TCPListener(on: SocketAddress(.loopbackV4, port: 0), loop: loop) {
@@ -122,14 +124,14 @@ import Testing
     client.connection = try TCPConnection(
       to: listener.address, timeout: .seconds(5), loop: loop, delegate: client)
     client.connection?.write("early")
-    #expect(finishes { server.received == "early" })
+    #expect(runUntil { server.received == "early" })
     client.connection?.abort()
     server.connection?.abort()
     listener.close()
   }
 
-  @Test func `a slow reader congests, and all arrives in order when it reads`() throws {
-    let (client, server) = try pair(marks: TCPConnection.Marks(low: 1000, high: 100_000))
+  @Test func `a slow reader causes congestion, and then receives all bytes in order`() throws {
+    let (client, server) = try pair(marks: TCPConnection.Watermarks(low: 1000, high: 100_000))
     server.connection?.pauseReading()
     var generator = PRNG(seed: 5)
     var sent = ByteBuffer()
@@ -137,7 +139,7 @@ import Testing
       let part = Bytes((0..<10_000).map { _ in UInt8(truncatingIfNeeded: generator.next()) })
       client.connection?.write(part)
       sent.write(part)
-      // Lets the kernel take what it takes.
+      // Let the kernel accept as much as it can.
       _ = loop.run(atMost: .milliseconds(1)) { false }
     }
     #expect(client.congestions == [true])
@@ -145,41 +147,41 @@ import Testing
     let before = server.received.count
     #expect(!loop.run(atMost: .milliseconds(50)) { server.received.count > before + 65_536 })
     server.connection?.resumeReading()
-    #expect(finishes { server.received.count == sent.count })
+    #expect(runUntil { server.received.count == sent.count })
     #expect(server.received == sent.bytes)
     #expect(client.congestions == [true, false])
     client.connection?.abort()
-    #expect(finishes { server.hasPeerClosed || server.reason != nil })
+    #expect(runUntil { server.hasPeerClosed || server.reason != nil })
   }
 
-  @Test func `close sends everything first`() throws {
+  @Test func `close sends all pending output first`() throws {
     let (client, server) = try pair()
     let large = Bytes(Array(repeating: 42, count: 20_000_000))
     client.connection?.write(large)
     client.connection?.close()
     client.connection?.write("too late")
-    #expect(finishes { server.hasPeerClosed })
+    #expect(runUntil { server.hasPeerClosed })
     #expect(server.received.count == large.count)
     server.connection?.close()
-    #expect(finishes { client.reason != nil && server.reason != nil })
+    #expect(runUntil { client.reason != nil && server.reason != nil })
   }
 
   @Test func `unread input does not turn a close into a reset`() throws {
     let (client, server) = try pair()
-    // The server answers without having read what the client is still sending.
+    // The server responds without reading what the client is still sending.
     server.connection?.pauseReading()
     client.connection?.write(Bytes(Array(repeating: 1, count: 50_000)))
     #expect(!loop.run(atMost: .milliseconds(50)) { false })
     server.connection?.write("refused")
     server.connection?.close()
-    #expect(finishes { client.hasPeerClosed || client.reason != nil })
+    #expect(runUntil { client.hasPeerClosed || client.reason != nil })
     #expect(client.received == "refused")
     client.connection?.close()
-    #expect(finishes { client.reason != nil && server.reason != nil })
+    #expect(runUntil { client.reason != nil && server.reason != nil })
     #expect(client.reason == .peer)
   }
 
-  @Test func `a port in use is refused`() throws {
+  @Test func `listening on a port in use fails`() throws {
     let listener = try TCPListener(on: SocketAddress(.loopbackV4, port: 0), loop: loop) { _, _ in }
     let address = listener.address
     #expect(throws: Errno.addressInUse) {
@@ -188,18 +190,18 @@ import Testing
     listener.close()
   }
 
-  @Test func `nobody listening is connection refused`() throws {
+  @Test func `connecting without a listener fails with connection refused`() throws {
     let address = try freeAddress()
     let client = Peer()
     client.connection = try TCPConnection(
       to: address, timeout: .seconds(5), loop: loop, delegate: client)
-    #expect(finishes { client.reason != nil })
+    #expect(runUntil { client.reason != nil })
     #expect(client.reason == .failed(.connectionRefused))
     #expect(!client.hasConnected)
   }
 
-  @Test func `a connect that takes too long is given up`() throws {
-    // A listener whose queue is full lets SYNs fall (tcp(7)): nobody ever accepts here.
+  @Test func `a slow connection attempt times out`() throws {
+    // A listener with a full queue drops SYNs (tcp(7)), and this one never accepts.
     let socket = try Socket.listen(on: SocketAddress(.loopbackV4, port: 0), backlog: 0)
     let address = try socket.localAddress()
     var clients: [Peer] = []
@@ -209,23 +211,23 @@ import Testing
         to: address, timeout: .milliseconds(300), loop: loop, delegate: client)
       clients.append(client)
     }
-    #expect(finishes { clients.contains { $0.reason != nil } })
+    #expect(runUntil { clients.contains { $0.reason != nil } })
     #expect(clients.compactMap(\.reason).allSatisfy { $0 == .connectTimedOut })
     for client in clients { client.connection?.abort() }
     withExtendedLifetime(socket.rawValue) {}
   }
 
-  @Test func `abort within a call is told after it`() throws {
+  @Test func `an abort inside a callback is reported after the callback returns`() throws {
     let (client, server) = try pair()
     server.onReceive = {
       server.connection?.abort()
       #expect(server.reason == nil)
     }
     client.connection?.write("x")
-    #expect(finishes { server.reason != nil && client.hasPeerClosed })
+    #expect(runUntil { server.reason != nil && client.hasPeerClosed })
     #expect(server.reason == .local)
     client.connection?.abort()
-    #expect(finishes { client.reason != nil })
+    #expect(runUntil { client.reason != nil })
   }
 
   @Test func `a hundred connections share the loop`() throws {
@@ -233,7 +235,7 @@ import Testing
     let listener = try TCPListener(on: SocketAddress(.loopbackV4, port: 0), loop: loop) {
       [loop] socket, address in
       let peer = Peer()
-      peer.onReceive = { peer.connection?.write(peer.take()) }
+      peer.onReceive = { peer.connection?.write(peer.takeReceived()) }
       do {
         peer.connection = try TCPConnection(socket, peer: address, loop: loop, delegate: peer)
       } catch {
@@ -250,24 +252,24 @@ import Testing
       clients.append(client)
     }
     #expect(
-      finishes {
+      runUntil {
         clients.enumerated().allSatisfy { $0.element.received == Bytes("I am \($0.offset)") }
       }
     )
     for client in clients { client.connection?.abort() }
-    #expect(finishes { accepted.allSatisfy { $0.hasPeerClosed || $0.reason != nil } })
+    #expect(runUntil { accepted.allSatisfy { $0.hasPeerClosed || $0.reason != nil } })
     for peer in accepted { peer.connection?.abort() }
     listener.close()
   }
 
-  /// An address where nobody listens any more.
+  /// Returns an address with no listener.
   private func freeAddress() throws -> SocketAddress {
     let socket = try Socket.listen(on: SocketAddress(.loopbackV4, port: 0))
     return try socket.localAddress()
   }
 }
 
-/// Keeps what happens on a connection.
+/// Records the events of a connection.
 private final class Peer: TCPConnectionDelegate {
   var connection: TCPConnection?
   var onReceive: () -> Void = {}
@@ -279,7 +281,7 @@ private final class Peer: TCPConnectionDelegate {
   private var buffer = ByteBuffer()
 
   var received: Bytes { buffer.bytes }
-  func take() -> Bytes { buffer.take() }
+  func takeReceived() -> Bytes { buffer.take() }
 
   func connected(_ connection: TCPConnection) { hasConnected = true }
 

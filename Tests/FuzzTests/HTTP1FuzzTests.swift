@@ -16,21 +16,21 @@ import Testing
       + "3\r\nabc\r\n0\r\n\r\nHTTP/1.0 200 OK\r\nConnection: close\r\n\r\nuntil the end").utf8)
 
   @Test(arguments: fuzzSeeds)
-  func `gives the same events however it is cut`(seed: UInt64) {
+  func `the parser yields the same events however the input is split`(seed: UInt64) {
     var mutation = Mutation(seed: seed)
     for _ in 0..<20 {
       let request = mutation.damage(Self.requests)
       #expect(
         run([Bytes(request)], .server)
-          == run(mutation.cut(request), .server))
+          == run(mutation.split(request), .server))
       let response = mutation.damage(Self.responses)
       #expect(
         run([Bytes(response)], .client)
-          == run(mutation.cut(response), .client))
+          == run(mutation.split(response), .client))
     }
   }
 
-  /// Body parts depend on the cuts and are joined.
+  /// Parses the pieces and joins the body parts, which depend on the split points.
   private func run(
     _ pieces: [Bytes], _ role: HTTP1Parser.Role
   ) -> [HTTP1Event] {
@@ -52,28 +52,28 @@ import Testing
 
 @Suite struct `Damaged gRPC and URLs` {
   @Test(arguments: fuzzSeeds)
-  func `messages come out alike however they are cut, or a status does`(seed: UInt64) {
+  func `gRPC input yields the same messages or status however it is split`(seed: UInt64) {
     var mutation = Mutation(seed: seed)
     for _ in 0..<20 {
-      var sound: [UInt8] = []
+      var valid: [UInt8] = []
       for _ in 0..<mutation.random.below(5) {
         let body = mutation.noise(mutation.random.below(200))
-        sound += [0, 0, 0, 0, UInt8(body.count)] + body
+        valid += [0, 0, 0, 0, UInt8(body.count)] + body
       }
-      let bytes = mutation.damage(sound)
-      #expect(read([Bytes(bytes)]) == read(mutation.cut(bytes)))
+      let bytes = mutation.damage(valid)
+      #expect(read([Bytes(bytes)]) == read(mutation.split(bytes)))
     }
   }
 
-  private struct Reading: Equatable {
+  private struct ReadResult: Equatable {
     var messages: [Bytes] = []
     var status: GRPCStatus?
     var isAtBoundary = false
   }
 
-  private func read(_ pieces: [Bytes]) -> Reading {
+  private func read(_ pieces: [Bytes]) -> ReadResult {
     var reader = GRPCMessageReader(messageBytesMax: 1000)
-    var reading = Reading()
+    var reading = ReadResult()
     for piece in pieces {
       do throws(GRPCStatus) {
         try reader.receive(piece, into: &reading.messages)
@@ -87,7 +87,7 @@ import Testing
   }
 
   @Test(arguments: fuzzSeeds)
-  func `texts are read or refused`(seed: UInt64) {
+  func `damaged text is parsed or rejected`(seed: UInt64) {
     var mutation = Mutation(seed: seed)
     let url = Array("https://[::1]:2379/v3/kv/put?a=b#c".utf8)
     for _ in 0..<50 {

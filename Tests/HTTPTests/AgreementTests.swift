@@ -3,8 +3,8 @@ import Foundation
 import HTTP
 import Testing
 
-/// PyPI's `h2` and `hpack` in a process of their own (Fixtures/http/agreement.py).
-struct ForeignPeer {
+/// Runs PyPI's `h2` and `hpack` in a separate process (Fixtures/http/agreement.py).
+struct PythonHTTP2Peer {
   private let process = Process()
   private let input = Pipe()
   private let output = Pipe()
@@ -26,7 +26,7 @@ struct ForeignPeer {
     try process.run()
   }
 
-  /// Blocks until the peer wrote something; empty once it has closed.
+  /// Blocks until the peer writes. Returns empty bytes once it has closed its output.
   func read() -> Bytes {
     Bytes([UInt8](output.fileHandleForReading.availableData))
   }
@@ -46,8 +46,8 @@ struct ForeignPeer {
     ).dropLast().map(String.init)
   }
 
-  /// What went wrong on the other side; empty where it agreed.
-  func complaint() -> String {
+  /// Returns the peer's error output, or an empty string if it succeeded.
+  func failureMessage() -> String {
     let text = String(
       decoding: errors.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
     process.waitUntilExit()
@@ -55,17 +55,17 @@ struct ForeignPeer {
   }
 }
 
-/// Fields as agreement.py prints them.
+/// Formats fields as agreement.py prints them.
 func printed(_ fields: some Sequence<HeaderField>) -> String {
   fields.map { Hex.encode($0.name) + ":" + Hex.encode($0.value) }.joined(separator: " ")
 }
 
-@Suite struct `Agreement with hpack` {
+@Suite struct `Interoperability with Python hpack` {
   @Test(arguments: 1...4)
-  func `blocks of its encoder decode to its fields`(seed: Int) throws {
-    let peer = try ForeignPeer("encode", seed: seed)
+  func `blocks encoded by hpack decode to the original fields`(seed: Int) throws {
+    let peer = try PythonHTTP2Peer("encode", seed: seed)
     let lines = try peer.readLines()
-    #expect(peer.complaint() == "")
+    #expect(peer.failureMessage() == "")
     #expect(lines.count == 300)
     var decoder = HPACKDecoder(listBytesMax: 1 << 20)
     for line in lines {
@@ -77,10 +77,10 @@ func printed(_ fields: some Sequence<HeaderField>) -> String {
   }
 
   @Test(arguments: 1...4)
-  func `our blocks decode to our fields`(seed: Int) throws {
+  func `hpack decodes Keelson's blocks to the original fields`(seed: Int) throws {
     var random = PRNG(seed: UInt64(seed))
     let lists = (0..<200).map { _ in Exchange.fields(&random) }
-    let peer = try ForeignPeer("decode", seed: seed)
+    let peer = try PythonHTTP2Peer("decode", seed: seed)
     var blocks = ByteBuffer()
     for fields in lists { blocks.write(Hex.encode(HPACKEncoder.encode(fields)) + "\n") }
     // The peer prints less than a pipe holds before it has read a line.
@@ -94,12 +94,12 @@ func printed(_ fields: some Sequence<HeaderField>) -> String {
     }
     writer.start()
     let lines = try peer.readLines()
-    #expect(peer.complaint() == "")
+    #expect(peer.failureMessage() == "")
     #expect(lines == lists.map { printed($0) })
   }
 }
 
-/// Requests whose bodies come back.
+/// A request whose body the server echoes.
 struct Exchange {
   var fields: HeaderFields
   var body: [UInt8]
@@ -121,10 +121,10 @@ struct Exchange {
   }
 }
 
-@Suite struct `Agreement with h2` {
+@Suite struct `Interoperability with Python h2` {
   @Test(arguments: 1...6)
-  func `its client gets from our server what it sent`(seed: Int) throws {
-    let peer = try ForeignPeer("client", seed: seed)
+  func `an h2 client receives its data back from Keelson's server`(seed: Int) throws {
+    let peer = try PythonHTTP2Peer("client", seed: seed)
     var connection = HTTP2Connection(role: .server)
     var events: [HTTP2Event] = []
     var counts: [UInt32: Int] = [:]
@@ -136,7 +136,7 @@ struct Exchange {
       events = []
       while let output = connection.takeOutput(into: &events) { try? peer.write(output) }
     }
-    #expect(peer.complaint() == "")
+    #expect(peer.failureMessage() == "")
   }
 
   private static func echo(
@@ -144,9 +144,9 @@ struct Exchange {
   ) {
     switch event {
     case .headers(let stream, let fields, let endStream):
-      var answer: HeaderFields = [":status": "200"]
-      for field in fields where field.name.hasPrefix("x-") { answer.append(field) }
-      connection.sendHeaders(stream: stream, answer, endStream: false)
+      var response: HeaderFields = [":status": "200"]
+      for field in fields where field.name.hasPrefix("x-") { response.append(field) }
+      connection.sendHeaders(stream: stream, response, endStream: false)
       counts[stream] = 0
       if endStream { finish(stream, &connection, counts) }
     case .data(let stream, let bytes, let endStream):
@@ -170,15 +170,15 @@ struct Exchange {
   }
 
   @Test(arguments: 1...6)
-  func `its server gives our client back what we sent`(seed: Int) throws {
-    let peer = try ForeignPeer("server", seed: seed)
+  func `Keelson's client receives its data back from an h2 server`(seed: Int) throws {
+    let peer = try PythonHTTP2Peer("server", seed: seed)
     var random = PRNG(seed: UInt64(seed))
     var connection = HTTP2Connection(role: .client)
     var events: [HTTP2Event] = []
     var exchanges: [UInt32: Exchange] = [:]
     var left = 40
     var completed = 0
-    // h2 holds us to its windows even before we can know them, unlike RFC 9113 §6.9.2.
+    // h2 enforces its windows before the client can know them, contrary to RFC 9113 §6.9.2.
     connection.receive(peer.read(), into: &events)
     while completed < 40 {
       while left > 0, exchanges.count < 8, let stream = connection.openStream() {
@@ -187,10 +187,10 @@ struct Exchange {
       }
       while let output = connection.takeOutput(into: &events) { try peer.write(output) }
       let input = peer.read()
-      try #require(!input.isEmpty, "\(peer.complaint())")
+      try #require(!input.isEmpty, "\(peer.failureMessage())")
       connection.receive(input, into: &events)
       for event in events {
-        if let stream = Self.take(event, &exchanges) {
+        if let stream = Self.record(event, &exchanges) {
           completed += 1
           let known = exchanges.removeValue(forKey: stream)
           let exchange = try #require(known)
@@ -201,7 +201,7 @@ struct Exchange {
     }
     connection.goAway(.noError)
     while let output = connection.takeOutput(into: &events) { try peer.write(output) }
-    #expect(peer.complaint() == "")
+    #expect(peer.failureMessage() == "")
   }
 
   private static func start(
@@ -219,8 +219,9 @@ struct Exchange {
     return exchange
   }
 
-  /// The stream that `event` completes.
-  private static func take(_ event: HTTP2Event, _ exchanges: inout [UInt32: Exchange]) -> UInt32? {
+  /// Records an event and returns the stream that it completes, if any.
+  private static func record(_ event: HTTP2Event, _ exchanges: inout [UInt32: Exchange]) -> UInt32?
+  {
     switch event {
     case .headers(let stream, let fields, _):
       exchanges[stream]?.receivedHead = fields

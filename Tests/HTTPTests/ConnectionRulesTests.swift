@@ -90,7 +90,9 @@ import Testing
       bytes: frame(1, flags: 0x4, stream: 1, [0x80]), error: .compression(.badIndex(0)),
       code: .compressionError),
   ])
-  func `end with GOAWAY where a peer breaks a rule of the connection`(violation: Violation) throws {
+  func `a connection-level protocol violation ends the connection with GOAWAY`(violation: Violation)
+    throws
+  {
     var server = ServerUnderTest()
     server.receive(violation.bytes)
     #expect(server.failure == violation.error)
@@ -98,12 +100,12 @@ import Testing
     let last = try #require(sent.last)
     #expect(last.type == 7)
     #expect(Array(last.payload[4..<8]) == bigEndian(violation.code.rawValue))
-    // Nothing is taken or said behind it.
+    // Later input is ignored and produces no output.
     server.receive(frame(6, [0, 0, 0, 0, 0, 0, 0, 0]))
     #expect(try server.sent().isEmpty)
   }
 
-  @Test func `begin with the preface and SETTINGS`() throws {
+  @Test func `a connection must start with the preface and SETTINGS`() throws {
     for start in [Array("GET / HTTP/1.1\r\n".utf8), preface + frame(6, [0, 0, 0, 0, 0, 0, 0, 0])] {
       var connection = HTTP2Connection(role: .server)
       var events: [HTTP2Event] = []
@@ -112,28 +114,28 @@ import Testing
     }
   }
 
-  @Test func `announce our limits and open the connection's window`() throws {
+  @Test func `a connection advertises its limits and opens its window`() throws {
     var connection = HTTP2Connection(role: .server)
     var events: [HTTP2Event] = []
     let sent = try frames(connection.takeOutput(into: &events))
     #expect(sent.map(\.type) == [4, 8])
-    // MAX_CONCURRENT_STREAMS 10000, INITIAL_WINDOW_SIZE 1 MiB, MAX_HEADER_LIST_SIZE as Go has it:
-    // 1 MiB and 320 bytes.
+    // MAX_CONCURRENT_STREAMS 10000, INITIAL_WINDOW_SIZE 1 MiB, and MAX_HEADER_LIST_SIZE 1 MiB + 320
+    // bytes as in Go.
     #expect(
       sent[0].payload == [0, 3, 0, 0, 0x27, 0x10, 0, 4, 0, 0x10, 0, 0, 0, 6, 0, 0x10, 1, 0x40])
     #expect(sent[1].payload == bigEndian((4 << 20) - 65_535))
   }
 
-  @Test func `are read the same however the bytes are cut`() throws {
+  @Test func `a connection yields the same events however the input is split`() throws {
     let conversation =
       Self.open + frame(0, stream: 1, Array("hello".utf8))
       + frame(0, flags: 0x9, stream: 1, [2] + Array("!".utf8) + [0, 0])
       + frame(6, Array("pingpong".utf8)) + frame(1, flags: 0x5, stream: 3, postBlock)
-    var whole = ServerUnderTest()
-    whole.receive(conversation)
-    #expect(whole.events.count == 4)
-    let answers = try whole.sent()
-    #expect(answers.count == 1)
+    var complete = ServerUnderTest()
+    complete.receive(conversation)
+    #expect(complete.events.count == 4)
+    let responses = try complete.sent()
+    #expect(responses.count == 1)
     for size in 1...30 {
       var cut = ServerUnderTest()
       var rest = conversation[...]
@@ -141,12 +143,12 @@ import Testing
         cut.receive(Array(rest.prefix(size)))
         rest = rest.dropFirst(size)
       }
-      #expect(cut.events == whole.events)
-      #expect(try cut.sent() == answers)
+      #expect(cut.events == complete.events)
+      #expect(try cut.sent() == responses)
     }
   }
 
-  @Test func `answer SETTINGS and PING and ignore unknown frames`() throws {
+  @Test func `a connection acknowledges SETTINGS and PING and ignores unknown frames`() throws {
     var server = ServerUnderTest()
     server.receive(frame(4, [0, 9, 1, 2, 3, 4]) + frame(0xEE, stream: 5, [1, 2]))
     server.receive(frame(6, Array("pingpong".utf8)))
@@ -158,7 +160,7 @@ import Testing
     #expect(server.events.isEmpty)
   }
 
-  @Test func `GOAWAY refuses later streams and serves those open`() throws {
+  @Test func `after GOAWAY, new streams are rejected and open streams are served`() throws {
     var server = ServerUnderTest()
     server.receive(Self.open)
     server.connection.goAway(.noError)
@@ -174,7 +176,7 @@ import Testing
     #expect(server.connection.isDrained)
   }
 
-  @Test func `a client takes no server's leave to push, RFC 9113 6.5.2`() {
+  @Test func `a client rejects a server's ENABLE_PUSH of 1, RFC 9113 6.5.2`() {
     var client = HTTP2Connection(role: .client)
     var events: [HTTP2Event] = []
     client.receive(Bytes(frame(4, [0, 2, 0, 0, 0, 0])), into: &events)
@@ -183,7 +185,7 @@ import Testing
     #expect(events == [.failed(.badSetting(identifier: 2, value: 1))])
   }
 
-  @Test func `a client learns which calls a GOAWAY has lost`() throws {
+  @Test func `a client reports the calls that a GOAWAY left unprocessed`() throws {
     var client = HTTP2Connection(role: .client)
     var events: [HTTP2Event] = []
     client.receive(Bytes(emptySettings), into: &events)
@@ -202,7 +204,7 @@ import Testing
 }
 
 @Suite struct `Abuse of a connection` {
-  @Test func `streams reset as fast as they are opened end it`() {
+  @Test func `rapid stream resets end the connection`() {
     var server = ServerUnderTest()
     for number in 0..<3000 where server.failure == nil {
       let stream = UInt32(2 * number + 1)
@@ -212,7 +214,7 @@ import Testing
     #expect(server.failure == .abuse(.rapidReset))
   }
 
-  @Test func `as many resets spread over seconds are fine`() {
+  @Test func `the same number of resets over several seconds is allowed`() {
     var server = ServerUnderTest()
     for number in 0..<6000 {
       if number % 1000 == 0 { server.connection.replenish() }
@@ -228,7 +230,7 @@ import Testing
     frame(6, [0, 0, 0, 0, 0, 0, 0, 0]), frame(4), frame(2, stream: 1, [0, 0, 0, 0, 1]),
     frame(0, stream: 1), frame(0xEE), frame(8, [0, 0, 0, 1]),
   ])
-  func `control frames without work end it`(flood: [UInt8]) {
+  func `a flood of control frames ends the connection`(flood: [UInt8]) {
     var server = ServerUnderTest()
     server.receive(frame(1, flags: 0x4, stream: 1, postBlock))
     for _ in 0..<20_000 where server.failure == nil { server.receive(flood) }
@@ -238,7 +240,7 @@ import Testing
   /// Go's client sends two WINDOW_UPDATEs for each read of 4 KiB, and may read later than it
   /// receives.
   @Test(arguments: [1, 64])
-  func `who reads 4 KiB at a time may read as much as he likes`(behind: Int) throws {
+  func `a client that reads 4 KiB at a time is not treated as abusive`(lag: Int) throws {
     var server = ServerUnderTest(settings: frame(4, [0, 4, 0x40, 0, 0, 0]))
     server.receive(frame(8, bigEndian(1 << 30)))
     server.receive(frame(1, flags: 0x5, stream: 1, postBlock))
@@ -246,18 +248,18 @@ import Testing
     let part = Bytes([UInt8](repeating: 7, count: 64 << 10))
     let updates =
       frame(8, bigEndian(4096)) + frame(8, stream: 1, bigEndian(4096))
-    // 128 MiB within what is one second for the server.
-    for _ in 0..<2048 / behind where server.failure == nil {
-      for _ in 0..<behind {
+    // 128 MiB without a budget refill, which is one second for the server.
+    for _ in 0..<2048 / lag where server.failure == nil {
+      for _ in 0..<lag {
         server.connection.sendData(stream: 1, part, endStream: false)
         while server.connection.takeOutput(into: &server.events) != nil {}
       }
-      for _ in 0..<16 * behind { server.receive(updates) }
+      for _ in 0..<16 * lag { server.receive(updates) }
     }
     #expect(server.failure == nil)
   }
 
-  @Test func `a peer that never reads its answers is cut off`() {
+  @Test func `a peer that never reads its responses is disconnected`() {
     var limits = HTTP2Limits()
     limits.controlFramesMax = .max / 2
     var server = ServerUnderTest(limits: limits)
@@ -268,7 +270,7 @@ import Testing
   }
 
   @Test(arguments: [0, 2000])
-  func `a header block without end ends it`(size: Int) {
+  func `an endless header block ends the connection`(size: Int) {
     var server = ServerUnderTest()
     server.receive(frame(1, stream: 1, postBlock))
     let part = frame(9, stream: 1, [UInt8](repeating: 0x82, count: size))
@@ -276,10 +278,10 @@ import Testing
     #expect(server.failure == .abuse(.headerFlood))
   }
 
-  @Test func `a header section over the limit ends its stream with no harm to others`() throws {
+  @Test func `oversized headers end their stream without affecting others`() throws {
     var server = ServerUnderTest()
     server.receive(frame(1, flags: 0x4, stream: 1, postBlock))
-    // Stored in HPACK's table, which has to follow also where the section is refused.
+    // This field enters the HPACK table, which must stay in sync even if the section is rejected.
     let stored: [UInt8] = [0x40, 1, 0x61, 1, 0x62]
     server.receive(frame(1, flags: 0x1, stream: 3, postBlock + stored))
     // 1.5 MB as literals that are not stored.
@@ -299,7 +301,7 @@ import Testing
     #expect(try server.sent().contains { $0.type == 1 && $0.stream == 3 })
   }
 
-  @Test func `stream errors without end end it`() {
+  @Test func `too many stream errors end the connection`() {
     var server = ServerUnderTest()
     for number in 0..<2000 where server.failure == nil {
       server.receive(frame(1, flags: 0x5, stream: UInt32(2 * number + 1), [0x82]))

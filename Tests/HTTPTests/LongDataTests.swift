@@ -2,7 +2,7 @@ import Base
 import HTTP
 import Testing
 
-/// DATA frames that do not come in one piece.
+/// DATA frames that arrive in several pieces.
 @Suite struct `A long DATA frame` {
   private static let payload = (0..<10_000).map { UInt8(truncatingIfNeeded: $0) }
 
@@ -10,35 +10,35 @@ import Testing
     bytes.withUnsafeBytes { UInt(bitPattern: $0.baseAddress) }
   }
 
-  /// The same bytes in pieces of up to `size`.
-  private static func cut(_ bytes: [UInt8], _ size: Int) -> [Bytes] {
+  /// Splits the bytes into pieces of up to `size`.
+  private static func split(_ bytes: [UInt8], _ size: Int) -> [Bytes] {
     stride(from: 0, to: bytes.count, by: size).map {
       Bytes(Array(bytes[$0..<min($0 + size, bytes.count)]))
     }
   }
 
   @Test(arguments: [1, 5, 9, 4_000, 10_008, 10_009])
-  func `is handed on as its bytes come, without a copy`(size: Int) {
+  func `a long frame is delivered incrementally without copying`(size: Int) {
     var server = ServerUnderTest()
     server.receive(frame(1, flags: 0x4, stream: 1, postBlock))
-    var whole: [UInt8] = []
+    var received: [UInt8] = []
     var ends = 0
-    for part in Self.cut(frame(0, flags: 0x1, stream: 1, Self.payload), size) {
+    for part in Self.split(frame(0, flags: 0x1, stream: 1, Self.payload), size) {
       server.events = []
       server.connection.receive(part, into: &server.events)
-      let place = Self.address(part)
+      let position = Self.address(part)
       for case .data(_, let bytes, let endStream) in server.events {
-        #expect((place..<place + UInt(part.count)).contains(Self.address(bytes)))
-        whole += bytes.array
+        #expect((position..<position + UInt(part.count)).contains(Self.address(bytes)))
+        received += bytes.array
         if endStream { ends += 1 }
       }
     }
-    #expect(whole == Self.payload)
+    #expect(received == Self.payload)
     #expect(ends == 1)
     #expect(server.failure == nil)
   }
 
-  @Test func `is dropped to its end where its stream is gone, and the next frame is read`() throws {
+  @Test func `a long frame on a closed stream is discarded, and the next frame is parsed`() throws {
     var server = ServerUnderTest()
     server.receive(frame(1, flags: 0x4, stream: 1, postBlock))
     let bytes = frame(0, stream: 1, Self.payload)
@@ -52,7 +52,7 @@ import Testing
     #expect(server.failure == nil)
   }
 
-  @Test func `counts against the window before its bytes are there`() {
+  @Test func `a long frame counts against the window before its payload arrives`() {
     var limits = HTTP2Limits()
     limits.streamWindow = 65_535
     var server = ServerUnderTest(limits: limits)

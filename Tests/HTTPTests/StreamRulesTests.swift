@@ -28,7 +28,7 @@ import Testing
     postBlock + literal("content-length", "1") + literal("content-length", "2"),
     [0x83, 0x86, 0x04, 0x00],  // an empty path
   ])
-  func `malformed requests are reset and the connection goes on`(block: [UInt8]) throws {
+  func `a malformed request is reset and the connection stays open`(block: [UInt8]) throws {
     var server = ServerUnderTest()
     server.receive(frame(1, flags: 0x5, stream: 1, block) + Self.request(3, end: true))
     #expect(
@@ -41,7 +41,7 @@ import Testing
   }
 
   @Test(arguments: [
-    // §5.1, half-closed (remote): data and headers behind the end.
+    // §5.1, half-closed (remote): data and headers after END_STREAM.
     (request(1, end: true) + frame(0, stream: 1, [1]), HTTP2ErrorCode.streamClosed),
     (request(1, end: true) + frame(1, flags: 0x5, stream: 1, [0x88]), .streamClosed),
     // §8.1: trailers without END_STREAM, and with a pseudo-header field.
@@ -59,7 +59,7 @@ import Testing
     // §6.3
     (request(1) + frame(2, stream: 1, [0]), .frameSizeError),
   ])
-  func `a broken rule of one stream resets that stream`(
+  func `a stream-level protocol violation resets that stream`(
     bytes: [UInt8], code: HTTP2ErrorCode
   ) throws {
     var server = ServerUnderTest()
@@ -72,7 +72,7 @@ import Testing
     #expect(server.connection.openStreams == 0)
   }
 
-  @Test func `more streams than announced are refused`() throws {
+  @Test func `streams beyond the advertised limit are rejected`() throws {
     var limits = HTTP2Limits()
     limits.concurrentStreamsMax = 2
     var server = ServerUnderTest(limits: limits)
@@ -85,7 +85,7 @@ import Testing
     #expect(server.failure == nil)
   }
 
-  @Test func `what was on its way when we reset a stream is no error`() throws {
+  @Test func `frames in flight for a locally reset stream are not an error`() throws {
     var server = ServerUnderTest()
     server.receive(Self.request(1))
     server.connection.reset(stream: 1, .cancel)
@@ -95,7 +95,7 @@ import Testing
     #expect(server.events.count == 1)
   }
 
-  @Test func `an answer before the end of the request stops the rest of it`() throws {
+  @Test func `a response before the end of the request resets the stream`() throws {
     var server = ServerUnderTest()
     server.receive(Self.request(1))
     server.connection.sendHeaders(stream: 1, [":status": "415"], endStream: true)
@@ -105,13 +105,13 @@ import Testing
     #expect(server.connection.openStreams == 0)
   }
 
-  @Test func `the rest of a refused request is dropped, up to a bound`() throws {
+  @Test func `the rest of a rejected request is discarded, up to a limit`() throws {
     var limits = HTTP2Limits()
     limits.droppedBytesMax = 30_000
     var server = ServerUnderTest(limits: limits)
     for stream in [1, 3] as [UInt32] {
       server.receive(frame(1, flags: 0x4, stream: stream, postBlock))
-      server.connection.dropRest(stream: stream)
+      server.connection.discardRemainingRequest(stream: stream)
       server.connection.sendHeaders(stream: stream, [":status": "413"], endStream: true)
       #expect(try server.sent().map(\.type) == [1])
     }
@@ -129,7 +129,7 @@ import Testing
     var server = ServerUnderTest()
     server.receive(Self.request(1, end: true) + frame(3, stream: 1, [0, 0, 0, 8]))
     #expect(server.events.last == .reset(stream: 1, .cancel))
-    server.connection.sendAnswer(stream: 1, Bytes("late"))
+    server.connection.sendUnaryResponse(stream: 1, Bytes("late"))
     server.connection.sendStatus(stream: 1, .ok)
     server.connection.reset(stream: 1, .cancel)
     #expect(try server.sent().isEmpty)
@@ -143,18 +143,18 @@ import Testing
     }
   }
 
-  @Test func `a client skips informational responses and gets trailers apart`() throws {
+  @Test func `a client skips informational responses and receives trailers separately`() throws {
     var client = HTTP2Connection(role: .client)
     var events: [HTTP2Event] = []
     client.receive(Bytes(emptySettings), into: &events)
     let opened = client.openStream()
     let stream = try #require(opened)
     client.sendHeaders(stream: stream, encoded: Bytes(postBlock), endStream: true)
-    let answer =
+    let response =
       frame(1, flags: 0x4, stream: 1, [0x08, 0x03] + Array("103".utf8))
       + frame(1, flags: 0x4, stream: 1, [0x88]) + frame(0, stream: 1, [7])
       + frame(1, flags: 0x5, stream: 1, Self.literal("grpc-status", "0"))
-    client.receive(Bytes(answer), into: &events)
+    client.receive(Bytes(response), into: &events)
     #expect(
       events == [
         .headers(stream: 1, [":status": "200"], endStream: false),

@@ -8,13 +8,13 @@ func digest(_ byte: UInt8) -> ContentDigest {
   ContentDigest(sha256: Bytes([UInt8](repeating: byte, count: 32)))
 }
 
-/// The text of the error that `body` throws; empty where it throws none.
-func complaint<Value>(_ body: () throws -> Value) -> String {
+/// Returns the message of the error that `body` throws, or an empty string if it succeeds.
+func errorMessage<Value>(_ body: () throws -> Value) -> String {
   if case .failure(let error) = Result(catching: body) { "\(error)" } else { "" }
 }
 
 @Suite struct `Names and manifests` {
-  @Test func `short names are completed as Docker completes them`() throws {
+  @Test func `short names are expanded as in Docker`() throws {
     let cases = [
       "nginx": "docker.io/library/nginx:latest", "a/b:1.2_X-y": "docker.io/a/b:1.2_X-y",
       "index.docker.io/redis:7": "docker.io/library/redis:7",
@@ -25,14 +25,14 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
     for (short, full) in cases { #expect(try ImageReference(short).description == full) }
   }
 
-  @Test func `what is no name is refused`() {
+  @Test func `invalid image names are rejected`() {
     let cases = [
       "", "Nginx", "a:", "a:-b", "a b", "a//b", "a/../b", "/a", "a..b", "a___b", "é", "a@sha256:12",
       "a@sha256:" + digest(0xAB).hex.uppercased(), "a@sha512:" + digest(1).hex, "http://a.b/c",
       "a.b:99999/c", "a.b?x/c", "../a", "a:" + String(repeating: "t", count: 129),
     ]
     for text in cases {
-      #expect(complaint { try ImageReference(text) }.hasPrefix("invalid reference"), "\(text)")
+      #expect(errorMessage { try ImageReference(text) }.hasPrefix("invalid reference"), "\(text)")
     }
   }
 
@@ -44,17 +44,18 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
     {"digest":"\(digest(4))","size":4,"platform":{"os":"unknown","architecture":"unknown"}}]}
     """
 
-  @Test func `an index gives the variant that every processor runs, or says what it has`() throws {
+  @Test func `an index selects the baseline CPU variant, or the error lists its platforms`() throws
+  {
     let reading = try ImageManifest.read(Bytes(Self.index), for: Platform(architecture: "amd64"))
     #expect(reading == .index(chosen: Descriptor(digest: digest(3), sizeBytes: 3)))
-    let text = complaint {
+    let text = errorMessage {
       try ImageManifest.read(Bytes(Self.index), for: Platform(architecture: "arm64"))
     }
     #expect(text.hasSuffix("is for windows/amd64, linux/amd64/v3, linux/amd64"))
   }
 
   @Test func `an index falls back to the 32-bit architecture`() throws {
-    func choice(for host: String, among platforms: String...) throws -> ImageManifest.Reading {
+    func choice(for host: String, among platforms: String...) throws -> ImageManifest.Parsed {
       let entries = platforms.enumerated().map { index, platform in
         let (name, variant) = platform.cut(at: "/")
         return """
@@ -65,7 +66,7 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
       let index = #"{"schemaVersion":2,"manifests":[\#(entries.joined(separator: ","))]}"#
       return try ImageManifest.read(Bytes(index), for: Platform(architecture: host))
     }
-    let second = ImageManifest.Reading.index(chosen: Descriptor(digest: digest(1), sizeBytes: 1))
+    let second = ImageManifest.Parsed.index(chosen: Descriptor(digest: digest(1), sizeBytes: 1))
     #expect(try choice(for: "amd64", among: "arm64", "386") == second)
     #expect(try choice(for: "amd64", among: "386", "amd64/v2") == second)
     #expect(try choice(for: "arm64", among: "arm/v6", "arm/v7", "386") == second)
@@ -90,7 +91,7 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
     }
   }
 
-  @Test func `an index may hold what is no image for this host`() throws {
+  @Test func `an index may contain entries that are not images for this host`() throws {
     let own = Platform.host.architecture
     let fields = [
       #""mediaType":"application/xml""#, #""artifactType":"application/spdx+json""#,
@@ -108,12 +109,13 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
   }
 
   @Test func `one field may hold several challenges`() {  // RFC 9110 §11.6.1
-    let all = Challenge.all(in: #"Negotiate, Basic realm="a, b", Bearer realm="c",service = d"#)
+    let all = Challenge.parseAll(
+      in: #"Negotiate, Basic realm="a, b", Bearer realm="c",service = d"#)
     #expect(all.map(\.scheme) == ["negotiate", "basic", "bearer"])
     #expect(all.map(\.parameters) == [[:], ["realm": "a, b"], ["realm": "c", "service": "d"]])
   }
 
-  @Test func `manifests that cannot be run are refused with the reason`() {
+  @Test func `manifests that cannot be run are rejected with the reason`() {
     let cases = [
       #"{"schemaVersion":1}"#: "only manifest schema version 2", "<html>": "invalid JSON",
       #"{"schemaVersion":2,"layers":[]}"#: "0 layers",
@@ -125,25 +127,26 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
       #"{"schemaVersion":2,"manifests":[{"digest":"\#(digest(1))","size":-1}]}"#: "size",
     ]
     for (text, reason) in cases {
-      #expect(complaint { try ImageManifest.read(Bytes(text), for: .host) }.contains(reason))
+      #expect(errorMessage { try ImageManifest.read(Bytes(text), for: .host) }.contains(reason))
     }
   }
 
-  @Test func `a root file system of another type than layers is refused`() throws {
+  @Test func `a root file system whose type is not layers is rejected`() throws {
     let blob = Descriptor(digest: digest(1), sizeBytes: 1)
     func diffIDs(type: String) throws -> [ContentDigest] {
       try ImageConfiguration(Bytes(#"{"rootfs":{"type":"\#(type)","diff_ids":["\#(digest(2))"]}}"#))
         .diffIDs(of: ImageManifest(configuration: blob, layers: [blob]), on: .host)
     }
     #expect(try diffIDs(type: "layers") == [digest(2)])
-    #expect(complaint { try diffIDs(type: "layers+base") }.contains("rootfs.type is layers+base"))
+    #expect(
+      errorMessage { try diffIDs(type: "layers+base") }.contains("rootfs.type is layers+base"))
   }
 
   @Test func `no reader traps on damaged input`() throws {
     let readers: [(String, (Bytes) throws -> Void)] = [
       (Self.index, { _ = try ImageManifest.read($0, for: .host) }),
       (Self.index, { _ = try ArchiveIndex.entries(oci: $0) }),
-      (#"Bearer realm="https://a/b",scope="c\"d", e=f"#, { _ = Challenge.all(in: $0.name) }),
+      (#"Bearer realm="https://a/b",scope="c\"d", e=f"#, { _ = Challenge.parseAll(in: $0.name) }),
       (
         secretFile(["https://a*b*.io:1/v2/c"]),
         { _ = PullSecrets([$0]).credentials(for: ["ab.io:1/c"]) }
@@ -170,15 +173,15 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
     ]
     var random = PRNG(seed: 1)
     for (sample, read) in readers {
-      let whole = Array(sample.utf8)
-      try read(Bytes(whole))
+      let complete = Array(sample.utf8)
+      try read(Bytes(complete))
       for _ in 0..<1000 {
-        var bytes = whole
+        var bytes = complete
         for _ in 0...random.below(3) {
-          let byte = random.chance(Ratio(1, in: 2)) ? whole[random.below(whole.count)] : nil
+          let byte = random.chance(Ratio(1, in: 2)) ? complete[random.below(complete.count)] : nil
           bytes[random.below(bytes.count)] = byte ?? UInt8(truncatingIfNeeded: random.next())
         }
-        #expect(!complaint { try read(Bytes(bytes)) }.utf8.contains { $0 < 0x20 })
+        #expect(!errorMessage { try read(Bytes(bytes)) }.utf8.contains { $0 < 0x20 })
       }
     }
   }

@@ -8,13 +8,13 @@ private func share(_ text: String, _ subtrees: inout SharedSubtrees) throws -> J
 
 private let container = #"{"name":"main","image":"registry.k8s.io/pause:3.10","args":["a{","b]"]}"#
 
-/// Where the members of an object lie in memory.
-private func place(_ value: JSONValue?) -> UInt? {
+/// Returns the memory address of an object's members.
+private func address(_ value: JSONValue?) -> UInt? {
   value?.object?.members.withUnsafeBufferPointer { UInt(bitPattern: $0.baseAddress) }
 }
 
 @Suite struct `Sharing subtrees` {
-  @Test func `what two texts have alike is held once`() throws {
+  @Test func `a subtree common to two texts is stored once`() throws {
     var subtrees = SharedSubtrees(below: ["containers", "labels"])
     let labels = #"{"app.kubernetes.io/name":"web"}"#
     let texts = [1, 2].map {
@@ -23,13 +23,13 @@ private func place(_ value: JSONValue?) -> UInt? {
     let first = try share(texts[0], &subtrees)
     let second = try share(texts[1], &subtrees)
     #expect(second == (try JSONValue(parsing: Bytes(texts[1]))))
-    #expect(place(first["labels"]) == place(second["labels"]))
-    #expect(place(first["containers"]?[0]) == place(second["containers"]?[0]))
-    // Nobody asked for these.
-    #expect(place(first["other"]?[0]) != place(second["other"]?[0]))
+    #expect(address(first["labels"]) == address(second["labels"]))
+    #expect(address(first["containers"]?[0]) == address(second["containers"]?[0]))
+    // Members that are not listed for sharing are not shared.
+    #expect(address(first["other"]?[0]) != address(second["other"]?[0]))
   }
 
-  @Test func `a change of one value leaves the other as it was`() throws {
+  @Test func `modifying one value leaves the other unchanged`() throws {
     var subtrees = SharedSubtrees(below: ["containers"])
     let text = #"{"containers":[\#(container)]}"#
     let first = try share(text, &subtrees)
@@ -50,7 +50,7 @@ private func place(_ value: JSONValue?) -> UInt? {
     #expect(second["labels"]?["application"] == "two")
   }
 
-  @Test func `a value is refused alike with and without others before it`() throws {
+  @Test func `an invalid value is rejected regardless of previously shared subtrees`() throws {
     let broken = [
       #"{"labels":{"application":"one","application":"two"}}"#,
       #"{"labels":{"application":"one","tier":"web"}"#,
@@ -66,12 +66,12 @@ private func place(_ value: JSONValue?) -> UInt? {
       let alone = #expect(throws: JSONError.self) { try JSONValue(parsing: Bytes(text)) }
       let shared = #expect(throws: JSONError.self) { try share(text, &subtrees) }
       #expect(alone == shared, "\(text)")
-      // An error loses nothing of what was there.
+      // An error does not discard existing entries.
       _ = try share(#"{"labels":{"application":"one","tier":"web"}}"#, &subtrees)
     }
   }
 
-  @Test func `a subtree that was shared is too deep where it would be alone`() throws {
+  @Test func `the depth limit also applies to a shared subtree`() throws {
     func nested(_ levels: Int, _ inner: String) -> String {
       String(repeating: "[", count: levels) + inner + String(repeating: "]", count: levels)
     }
@@ -83,12 +83,12 @@ private func place(_ value: JSONValue?) -> UInt? {
     #expect(throws: JSONError.self) { try share(nested(215, labels), &subtrees) }
   }
 
-  @Test func `a subtree is kept while a value refers to it, and forgotten afterwards`() throws {
+  @Test func `a subtree is retained while a value refers to it, and evicted afterwards`() throws {
     var subtrees = SharedSubtrees(below: ["labels"])
     func labels(_ number: Int) -> String { #"{"labels":{"application":"number \#(number)"}}"# }
     let first = try share(labels(0), &subtrees)
     for number in 1...50_000 { _ = try share(labels(number), &subtrees) }
-    #expect(place(try share(labels(0), &subtrees)["labels"]) == place(first["labels"]))
+    #expect(address(try share(labels(0), &subtrees)["labels"]) == address(first["labels"]))
     #expect(subtrees.count < 6000)
   }
 
@@ -125,7 +125,9 @@ private func place(_ value: JSONValue?) -> UInt? {
     #expect(first != (try share(#"{"labels":{"tier":"wex","application":"one"}}"#, &subtrees)))
   }
 
-  @Test(arguments: 0..<50) func `any value reads as without sharing`(seed: UInt64) throws {
+  @Test(arguments: 0..<50) func `any value parses the same with and without sharing`(seed: UInt64)
+    throws
+  {
     var random = PRNG(seed: seed)
     var subtrees = SharedSubtrees(below: ["a", "b", "c"])
     for _ in 0..<40 {
@@ -136,8 +138,10 @@ private func place(_ value: JSONValue?) -> UInt? {
     }
   }
 
-  /// The texts begin alike, so each is first compared with the one before it.
-  @Test(arguments: 0..<20) func `a damaged text reads as without sharing`(seed: UInt64) {
+  /// The texts have a common prefix, so each is first compared with the previous one.
+  @Test(arguments: 0..<20) func `damaged text parses the same with and without sharing`(
+    seed: UInt64
+  ) {
     var random = PRNG(seed: seed)
     var subtrees = SharedSubtrees(below: ["a"])
     let start = #"{"a":{"long":"\#(String(repeating: "x", count: 130))","#
@@ -146,9 +150,9 @@ private func place(_ value: JSONValue?) -> UInt? {
     for _ in 0..<500 {
       var text = original
       for _ in 0..<random.below(3) {
-        let place = start.utf8.count + random.below(text.count - start.utf8.count)
+        let address = start.utf8.count + random.below(text.count - start.utf8.count)
         let inserted = (0..<random.below(2)).map { _ in damage[random.below(damage.count)] }
-        text.replaceSubrange(place..<place + random.below(2), with: inserted)
+        text.replaceSubrange(address..<address + random.below(2), with: inserted)
       }
       let shared = try? JSONValue(parsing: Bytes(text), sharing: &subtrees)
       let alone = try? JSONValue(parsing: Bytes(text))
@@ -160,7 +164,7 @@ private func place(_ value: JSONValue?) -> UInt? {
     }
   }
 
-  @Test func `a value that the parser would refuse is not plainly readable`() throws {
+  @Test func `a value that the parser would reject is not plainly readable`() throws {
     let member = JSONObject.Member(name: "a", value: 1)
     #expect(JSONValue.object(JSONObject(distinct: [member])).isPlainlyReadable(depthMax: 1))
     let twice = JSONValue.object(JSONObject(distinct: [member, member]))
@@ -186,20 +190,20 @@ private func place(_ value: JSONValue?) -> UInt? {
     }
   }
 
-  @Test func `objects of many members find a name that comes twice`() throws {
+  @Test func `duplicate names are detected in objects with many members`() throws {
     let members = (0..<40).map { #""member \#($0)":\#($0)"# }
-    let whole = try JSONValue(parsing: Bytes("{\(members.joined(separator: ","))}"))
-    #expect(whole.object?.count == 40)
-    #expect(whole["member 39"] == 39)
-    for twin in [0, 16, 17, 39] {
-      let text = Bytes("{\((members + [members[twin]]).joined(separator: ","))}")
+    let parsed = try JSONValue(parsing: Bytes("{\(members.joined(separator: ","))}"))
+    #expect(parsed.object?.count == 40)
+    #expect(parsed["member 39"] == 39)
+    for duplicate in [0, 16, 17, 39] {
+      let text = Bytes("{\((members + [members[duplicate]]).joined(separator: ","))}")
       #expect(throws: JSONError.self) { try JSONValue(parsing: text) }
-      var places: [String] = []
+      var paths: [String] = []
       let last = try JSONValue(
-        parsing: Bytes("{\(members.joined(separator: ",")),\"member \(twin)\":-1}"),
-        duplicates: &places)
-      #expect(places == ["member \(twin)"])
-      #expect(last["member \(twin)"] == -1)
+        parsing: Bytes("{\(members.joined(separator: ",")),\"member \(duplicate)\":-1}"),
+        duplicates: &paths)
+      #expect(paths == ["member \(duplicate)"])
+      #expect(last["member \(duplicate)"] == -1)
       #expect(last.object?.count == 40)
     }
   }

@@ -9,7 +9,7 @@ private func parse(_ text: String) throws -> JSONValue {
   return documents[0].value
 }
 
-private func refusal(_ text: String, _ options: YAMLOptions = YAMLOptions()) -> YAMLError? {
+private func parseError(_ text: String, _ options: YAMLOptions = YAMLOptions()) -> YAMLError? {
   do throws(YAMLError) {
     _ = try YAMLDocument.documents(in: Bytes(text), options: options)
     return nil
@@ -18,22 +18,22 @@ private func refusal(_ text: String, _ options: YAMLOptions = YAMLOptions()) -> 
   }
 }
 
-/// Equal but for how a float is written.
-private func alike(_ left: JSONValue, _ right: JSONValue) -> Bool {
+/// Whether the values are equal, ignoring how floats are written.
+private func isEquivalent(_ left: JSONValue, _ right: JSONValue) -> Bool {
   switch (left, right) {
   case (.number(let left), .number(let right)): left == right || left.double == right.double
   case (.array(let left), .array(let right)):
-    left.count == right.count && zip(left, right).allSatisfy(alike)
+    left.count == right.count && zip(left, right).allSatisfy(isEquivalent)
   case (.object(let left), .object(let right)):
     left.count == right.count
       && left.members.allSatisfy { member in
-        right[member.name].map { alike(member.value, $0) } ?? false
+        right[member.name].map { isEquivalent(member.value, $0) } ?? false
       }
   default: left == right
   }
 }
 
-/// What PyYAML reads and refuses, as Fixtures/yaml/record.py recorded it.
+/// The inputs that PyYAML accepts and rejects, recorded by Fixtures/yaml/record.py.
 private func recorded() throws -> JSONValue { try recorded("pyyaml.json") }
 
 private func recorded(_ name: String) throws -> JSONValue {
@@ -43,29 +43,29 @@ private func recorded(_ name: String) throws -> JSONValue {
   return try JSONValue(parsing: Bytes([UInt8](data)))
 }
 
-private func made(_ random: inout PRNG, depth: Int) -> JSONValue {
+private func randomValue(_ random: inout PRNG, depth: Int) -> JSONValue {
   switch random.below(depth < 4 ? 7 : 5) {
   case 0: return .null
   case 1: return .bool(random.below(2) == 0)
   case 2: return .number(JSONNumber(Int64(bitPattern: random.next() >> random.below(60))))
-  case 3, 4: return .string(word(&random))
-  case 5: return .array((0..<random.below(4)).map { _ in made(&random, depth: depth + 1) })
+  case 3, 4: return .string(randomString(&random))
+  case 5: return .array((0..<random.below(4)).map { _ in randomValue(&random, depth: depth + 1) })
   default:
     var object = JSONObject()
     for _ in 0..<random.below(4) {
-      object[word(&random)] = made(&random, depth: depth + 1)
+      object[randomString(&random)] = randomValue(&random, depth: depth + 1)
     }
     return .object(object)
   }
 }
 
-private func word(_ random: inout PRNG) -> String {
+private func randomString(_ random: inout PRNG) -> String {
   let letters = Array("a: -#\"\\\n\t{}[],&*!|>'%@`\u{1}é😀y<=")
   return String((0..<random.below(8)).map { _ in letters[random.below(letters.count)] })
 }
 
 @Suite struct `Reading YAML` {
-  @Test func `as PyYAML reads it`() throws {
+  @Test func `YAML is parsed as PyYAML parses it`() throws {
     let cases = try #require(try recorded()["read"]?.array)
     #expect(cases.count > 250)
     for example in cases {
@@ -74,7 +74,7 @@ private func word(_ random: inout PRNG) -> String {
       do throws(YAMLError) {
         let values = try YAMLDocument.documents(in: Bytes(text)).map(\.value)
         #expect(
-          alike(.array(values), .array(expected)),
+          isEquivalent(.array(values), .array(expected)),
           "\(text)\n\(JSONValue.array(values).text())\n\(JSONValue.array(expected).text())")
       } catch {
         Issue.record("\(error)\n\(text)")
@@ -83,7 +83,7 @@ private func word(_ random: inout PRNG) -> String {
   }
 
   /// Texts and values are those of Fixtures/yaml/record_kubectl.py.
-  @Test func `as kubectl reads it`() throws {
+  @Test func `YAML is parsed as kubectl parses it`() throws {
     let cases = try #require(try recorded("kubectl.json").array)
     #expect(cases.count > 250)
     for example in cases {
@@ -99,12 +99,12 @@ private func word(_ random: inout PRNG) -> String {
     }
   }
 
-  @Test func `what PyYAML refuses is refused, at its line or where it began`() throws {
+  @Test func `input that PyYAML rejects is rejected, at the error's line or start`() throws {
     let cases = try #require(try recorded()["refused"]?.array)
     #expect(cases.count > 25)
     for example in cases {
       let text = try #require(example["yaml"]?.string)
-      let error = refusal(text)
+      let error = parseError(text)
       #expect(error != nil, "\(text)")
       let lines = (example["lines"]?.array ?? []).compactMap(\.int64)
       #expect(
@@ -113,14 +113,16 @@ private func word(_ random: inout PRNG) -> String {
     }
   }
 
-  /// sigs.k8s.io/yaml, which kubectl reads manifests with, takes YAML 1.1's words.
-  @Test func `plain words mean what they mean to kubectl`() throws {
-    for word in ["y", "Y", "yes", "Yes", "YES", "on", "On", "ON", "true", "True", "TRUE"] {
-      #expect(try parse("a: \(word)") == ["a": true])
-      #expect(try parse("a: '\(word)'") == ["a": .string(word)])
+  /// sigs.k8s.io/yaml, which kubectl uses for manifests, resolves plain scalars as in YAML 1.1.
+  @Test func `plain scalars resolve as in kubectl`() throws {
+    for randomString in ["y", "Y", "yes", "Yes", "YES", "on", "On", "ON", "true", "True", "TRUE"] {
+      #expect(try parse("a: \(randomString)") == ["a": true])
+      #expect(try parse("a: '\(randomString)'") == ["a": .string(randomString)])
     }
-    for word in ["n", "N", "no", "No", "NO", "off", "Off", "OFF", "false", "False", "FALSE"] {
-      #expect(try parse("a: \(word)") == ["a": false])
+    for randomString in [
+      "n", "N", "no", "No", "NO", "off", "Off", "OFF", "false", "False", "FALSE",
+    ] {
+      #expect(try parse("a: \(randomString)") == ["a": false])
     }
     #expect(
       try parse("[0o17, 017, 0x1f, 0b11, 1_000, +5, -0x10]") == [15, 15, 31, 3, 1000, 5, -16])
@@ -132,12 +134,12 @@ private func word(_ random: inout PRNG) -> String {
       try parse("[2001-12-14, 12:30, 1.2.3.4, 10Gi, 500m]")
         == ["2001-12-14", "12:30", "1.2.3.4", "10Gi", "500m"])
     for text in [".inf", "-.INF", ".nan"] {
-      #expect(refusal("a: \(text)")?.reason == .notFinite(text))
+      #expect(parseError("a: \(text)")?.reason == .notFinite(text))
     }
     #expect(try parse("a: 1e999") == ["a": "1e999"])
   }
 
-  @Test func `JSON is read as JSON, tabs and surrogate pairs too`() throws {
+  @Test func `JSON input is parsed as JSON, including tabs and surrogate pairs`() throws {
     let text = "{\n\t\"a\": 1,\n\t\"b\": {\n\t\t\"c\": [1, 2, \"\\ud83d\\ude00\\/\"]\n\t}\n}\n"
     #expect(try parse(text) == JSONValue(parsing: Bytes(text)))
     let two = try YAMLDocument.documents(in: "{\"a\": 1}\n{\"a\": 2}{\"a\": 3}")
@@ -145,22 +147,22 @@ private func word(_ random: inout PRNG) -> String {
     #expect(try parse("a:  \t b  \n") == ["a": "b"])
   }
 
-  @Test func `of a key that comes twice the last one counts, and both are told`() throws {
+  @Test func `the last duplicate key wins, and both positions are reported`() throws {
     let document = try #require(
       try YAMLDocument.documents(in: "b: &b {a: 0}\na: 1\nc: {<<: *b, a: 5}\na: 3").first)
     #expect(document.value == ["b": ["a": 0], "a": 3, "c": ["a": 5]])
-    let places = document.duplicateKeys.map { [$0.first.line, $0.position.line] }
-    #expect(places == [[2, 4]] && document.duplicateKeys[0].name == "a")
+    let locations = document.duplicateKeys.map { [$0.first.line, $0.position.line] }
+    #expect(locations == [[2, 4]] && document.duplicateKeys[0].name == "a")
     #expect(document.positions.position(of: "a") == TextPosition(line: 4, column: 1))
   }
 
-  @Test func `keys are texts`() {
-    #expect(refusal("? [a]\n: b")?.reason == .keyIsNoScalar)
-    #expect(refusal("null: b")?.reason == .keyIsNoScalar)
-    #expect(refusal("a: 1\n<<: 5")?.reason == .badMerge)
+  @Test func `keys must be convertible to strings`() {
+    #expect(parseError("? [a]\n: b")?.reason == .nonScalarKey)
+    #expect(parseError("null: b")?.reason == .nonScalarKey)
+    #expect(parseError("a: 1\n<<: 5")?.reason == .badMerge)
   }
 
-  @Test func `errors say what was expected, and where`() {
+  @Test func `errors state what was expected, and where`() {
     let cases: [(String, String)] = [
       ("a: b: c", "line 1, column 5: a second ': ' on the same line is not allowed here"),
       ("a: [1, 2\n", "line 2, column 1: '[' or '{' opened on line 1 is not closed"),
@@ -176,29 +178,29 @@ private func word(_ random: inout PRNG) -> String {
       ),
     ]
     for (text, expected) in cases {
-      let found = refusal(text)?.description ?? "read"
+      let found = parseError(text)?.description ?? "read"
       #expect(found.hasPrefix(expected), "\(text): \(found)")
     }
   }
 
-  @Test func `every bound holds`() {
+  @Test func `every parser limit is enforced`() {
     let bomb = (1...12).reduce("a0: &a0 [x, x]\n") { text, level in
       let alias = Array(repeating: "*a\(level - 1)", count: 10).joined(separator: ", ")
       return text + "a\(level): &a\(level) [\(alias)]\n"
     }
-    #expect(refusal(bomb)?.reason == .aliasesTooLarge(limit: 3 << 20))
-    #expect(refusal(bomb, YAMLOptions(valuesMax: 1000))?.reason == .tooManyValues(limit: 1000))
-    #expect(refusal("&a [*a]")?.reason == .unknownAnchor("a"))
+    #expect(parseError(bomb)?.reason == .aliasesTooLarge(limit: 3 << 20))
+    #expect(parseError(bomb, YAMLOptions(valuesMax: 1000))?.reason == .tooManyValues(limit: 1000))
+    #expect(parseError("&a [*a]")?.reason == .unknownAnchor("a"))
     let deep = String(repeating: "[", count: 100_000)
-    #expect(refusal(deep)?.reason == .tooDeep(limit: 128))
+    #expect(parseError(deep)?.reason == .tooDeep(limit: 128))
     let nested = String(repeating: "[", count: 200) + String(repeating: "]", count: 200)
-    #expect(refusal(nested)?.reason == .tooDeep(limit: 128))
-    #expect(refusal(String(repeating: "- ", count: 50_000))?.reason == .tooDeep(limit: 128))
-    #expect(refusal("a: bc", YAMLOptions(bytesMax: 4))?.reason == .tooLong(limit: 4))
+    #expect(parseError(nested)?.reason == .tooDeep(limit: 128))
+    #expect(parseError(String(repeating: "- ", count: 50_000))?.reason == .tooDeep(limit: 128))
+    #expect(parseError("a: bc", YAMLOptions(bytesMax: 4))?.reason == .tooLong(limit: 4))
   }
 }
 
-/// YAML 1.2.2 section 5.2, and what people put together.
+/// YAML 1.2.2 section 5.2, and concatenated files.
 @Suite struct `Encodings of YAML` {
   private static let text = "a: \"\u{E4} \u{1F600}\"\r\nb:\r\n- c\r\n"
   private static let value: JSONValue = ["a": "\u{E4} \u{1F600}", "b": ["c"]]
@@ -225,7 +227,7 @@ private func word(_ random: inout PRNG) -> String {
     try YAMLDocument.documents(in: Bytes(bytes)).map(\.value)
   }
 
-  @Test func `UTF-8, UTF-16 and UTF-32 are read, with and without a mark`() throws {
+  @Test func `UTF-8, UTF-16 and UTF-32 are parsed with and without a byte-order mark`() throws {
     for form in Form.allCases {
       for mark in ["", "\u{FEFF}"] {
         #expect(try values(form.bytes(mark + Self.text)) == [Self.value], "\(form) \(mark.count)")
@@ -233,12 +235,12 @@ private func word(_ random: inout PRNG) -> String {
     }
   }
 
-  /// As Go reads texts: a broken character is as many as it has bytes.
-  @Test func `bytes that are no text become U+FFFD each`() throws {
+  /// As in Go, each byte of an invalid sequence is replaced separately.
+  @Test func `each invalid byte of a binary value becomes U+FFFD`() throws {
     #expect(try values(Array("a: !!binary 4oJB".utf8)) == [["a": "\u{FFFD}\u{FFFD}A"]])
   }
 
-  @Test func `files put behind each other are documents of their own`() throws {
+  @Test func `concatenated files are separate documents`() throws {
     for first in Form.allCases {
       for second in Form.allCases {
         for text in [Self.text, "--- # x\n" + Self.text, "# x\n---\n" + Self.text] {
@@ -252,12 +254,12 @@ private func word(_ random: inout PRNG) -> String {
     // The first file's last line has no line break.
     #expect(try values(Array("a: x\u{FEFF}a: z\n".utf8)) == [["a": "x"], ["a": "z"]])
     #expect(try values(Array("a: |\n  x\u{FEFF}a: z".utf8)) == [["a": "x\n"], ["a": "z"]])
-    // In front of an indented line, and within quotes, the character is part of the text.
+    // At the start of an indented line, and within quotes, the mark is content.
     #expect(try values(Array("a: |\n  \u{FEFF}x\n  y\n".utf8)) == [["a": "\u{FEFF}x\ny\n"]])
     #expect(try values(Array("a: 'x\u{FEFF}y'".utf8)) == [["a": "x\u{FEFF}y"]])
   }
 
-  @Test func `what is no text is refused where it stands`() {
+  @Test func `invalid encoding is rejected with its position`() {
     func error(_ bytes: [UInt8]) -> YAMLError? {
       do throws(YAMLError) {
         _ = try YAMLDocument.documents(in: Bytes(bytes))
@@ -275,13 +277,13 @@ private func word(_ random: inout PRNG) -> String {
   }
 }
 
-@Suite struct `Places of fields` {
+@Suite struct `Source positions of fields` {
   private func positions(_ text: String) throws -> FieldPositions {
     try #require(try YAMLDocument.documents(in: Bytes(text)).last).positions
   }
 
-  @Test func `a path names its key's line, a missing field its parent's`() throws {
-    let places = try positions(
+  @Test func `a path resolves to its key's line, and a missing field to its parent's`() throws {
+    let locations = try positions(
       """
       # manifest
       metadata:
@@ -306,11 +308,11 @@ private func word(_ random: inout PRNG) -> String {
       ("spec.template.spec.containers[7].name", 8, 7), ("spec..[", 4, 1),
     ]
     for (path, line, column) in expected {
-      #expect(places.position(of: path) == TextPosition(line: line, column: column), "\(path)")
+      #expect(locations.position(of: path) == TextPosition(line: line, column: column), "\(path)")
     }
   }
 
-  @Test func `JSON, later documents, list items and aliases have places too`() throws {
+  @Test func `JSON, later documents, list items and aliases also have positions`() throws {
     #expect(try positions("{\n \"a\": {\n  \"b\": 1}}").position(of: "a.b").line == 3)
     #expect(try positions("a: 1\n---\nb:\n  c: 1").position(of: "b.c").line == 4)
     let list = try positions("kind: List\nitems:\n- a: 1\n- a: 2\n  b: 3")
@@ -320,8 +322,8 @@ private func word(_ random: inout PRNG) -> String {
   }
 }
 
-@Suite struct `YAML from anyone` {
-  /// Whatever the bytes are: read or refused, at a line that exists.
+@Suite struct `Untrusted YAML` {
+  /// Any input is either parsed, or rejected at a line that exists.
   @Test func `mutated documents never trap`() throws {
     let texts = try #require(try recorded()["read"]?.array).compactMap { $0["yaml"]?.string }
     let alphabet = Array("-:?,[]{}#&*!|>'\"%@`\t\n\r \\ax0~<=\u{FF}".utf8)
@@ -329,12 +331,13 @@ private func word(_ random: inout PRNG) -> String {
     for _ in 0..<6_000 {
       var bytes = Array(texts[random.below(texts.count)].utf8)
       for _ in 0...random.below(6) {
-        let place = random.below(bytes.count + 1)
+        let position = random.below(bytes.count + 1)
         switch random.below(4) {
-        case 0: bytes.insert(alphabet[random.below(alphabet.count)], at: place)
-        case 1 where place < bytes.count: bytes[place] = alphabet[random.below(alphabet.count)]
-        case 2 where place < bytes.count: bytes.remove(at: place)
-        default: bytes = Array(bytes.prefix(place))
+        case 0: bytes.insert(alphabet[random.below(alphabet.count)], at: position)
+        case 1 where position < bytes.count:
+          bytes[position] = alphabet[random.below(alphabet.count)]
+        case 2 where position < bytes.count: bytes.remove(at: position)
+        default: bytes = Array(bytes.prefix(position))
         }
       }
       let lines = bytes.count { $0 == 0x0A || $0 == 0x0D } + 1
@@ -350,10 +353,10 @@ private func word(_ random: inout PRNG) -> String {
     }
   }
 
-  @Test func `any JSON text means the same as YAML`() throws {
+  @Test func `any JSON text has the same value when parsed as YAML`() throws {
     var random = PRNG(seed: 11)
     for _ in 0..<500 {
-      let value = made(&random, depth: 0)
+      let value = randomValue(&random, depth: 0)
       for style in [JSONStyle.compact, .indented] {
         let text = value.text(style)
         #expect(try parse(text) == value, "\(text)")
@@ -364,7 +367,7 @@ private func word(_ random: inout PRNG) -> String {
 }
 
 @Suite struct `Writing YAML` {
-  @Test func `as kubectl prints it`() {
+  @Test func `values are written as kubectl prints them`() {
     let value: JSONValue = [
       "a": ["x: y", "plain text", "", "true", "12", "1e3", "- a", "it's", "25%", "-c", "/dev/log"],
       "b": ["c": [["name": "main", "args": []], [:], [[1, 2]]], "d": nil],
@@ -409,15 +412,15 @@ private func word(_ random: inout PRNG) -> String {
         """)
   }
 
-  @Test func `what is written is read as it was`() throws {
+  @Test func `written YAML is parsed back unchanged`() throws {
     var random = PRNG(seed: 5)
     for _ in 0..<1_500 {
-      let value = made(&random, depth: 0)
+      let value = randomValue(&random, depth: 0)
       #expect(try parse(value.yaml) == value, "\(value.text())\n\(value.yaml)")
     }
     for example in try #require(try recorded()["read"]?.array) {
       let value = try #require(example["json"])
-      #expect(alike(try parse(value.yaml), value), "\(value.yaml)")
+      #expect(isEquivalent(try parse(value.yaml), value), "\(value.yaml)")
     }
   }
 }

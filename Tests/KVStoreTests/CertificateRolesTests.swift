@@ -3,7 +3,7 @@ import EtcdAPI
 import KVStore
 import Testing
 
-/// The roles of the design: one role `node` covers every node.
+/// The standard roles, in which the single role `node` covers every node.
 private let document: Bytes = """
   {"roles": [
     {"name": "node", "permissions": [
@@ -24,8 +24,8 @@ private func node(_ name: Bytes) -> ClientIdentity {
   ClientIdentity(commonName: name, organizations: ["node"])
 }
 
-/// A store with the roles in force and something of everybody's in it.
-private func guarded() throws -> Store {
+/// Returns a store with the roles enabled and keys for each client.
+private func makeStoreWithRoles() throws -> Store {
   let store = Store()
   store.identity = root
   for name in ["n1", "n2", "n10"] {
@@ -40,7 +40,7 @@ private func guarded() throws -> Store {
 
 @Suite struct `Certificate roles` {
   @Test func `only an API server can name the user of a write`() throws {
-    let store = try guarded()
+    let store = try makeStoreWithRoles()
     store.watch(WatchCreateRequest(key: "/logs/a", withOrigin: true))
     store.watch(WatchCreateRequest(key: "/logs/a"), stream: 2)
     let put = RequestOp(request: .put(PutRequest(key: "/logs/a")))
@@ -53,7 +53,7 @@ private func guarded() throws -> Store {
     #expect(origins[2] == ["", ""])
   }
 
-  @Test func `a misspelled member is named in words`() {
+  @Test func `the error for a misspelled field names that field`() {
     let text = document.text.replacing(#""prefix""#, with: #""prefx""#, maxReplacements: 1)
     let error = #expect(throws: CertificateRolesError.self) {
       try CertificateRoles(parsing: Bytes(text))
@@ -63,8 +63,8 @@ private func guarded() throws -> Store {
   }
 
   @Test(arguments: ["n2", "n10"])
-  func `a node reaches no other node's keys`(other: String) throws {
-    let store = try guarded()
+  func `a node cannot access another node's keys`(other: String) throws {
+    let store = try makeStoreWithRoles()
     store.identity = node("n1")
     let key = Bytes("/nodes/\(other)/actual/node")
     let end = Bytes("/nodes/\(other)/actual0")
@@ -101,8 +101,8 @@ private func guarded() throws -> Store {
     #expect(store.space.watcherCount == 0)
   }
 
-  @Test func `a node reads and writes its own`() throws {
-    let store = try guarded()
+  @Test func `a node reads and writes its own keys`() throws {
+    let store = try makeStoreWithRoles()
     store.identity = node("n1")
     try store.put("/nodes/n1/actual/pods/p", "up", prevKv: true)
     try store.put("/nodes/n1/heartbeat")
@@ -114,21 +114,22 @@ private func guarded() throws -> Store {
     #expect(throws: KVError.permissionDenied) { try store.put("/network/services/x") }
   }
 
-  @Test func `the previous value needs reading and writing needs no reading`() throws {
-    let store = try guarded()
+  @Test func `prev_kv requires read access, but a plain write does not`() throws {
+    let store = try makeStoreWithRoles()
     store.identity = ClientIdentity(commonName: "w", organizations: ["writer"])
     try store.put("/logs/1", "x")
     #expect(throws: KVError.permissionDenied) { try store.put("/logs/1", "y", prevKv: true) }
     #expect(throws: KVError.permissionDenied) { try store.delete("/logs/1", prevKv: true) }
     #expect(throws: KVError.permissionDenied) { try store.range("/logs/1") }
     try store.delete("/logs/", "/logs0")
-    // Neighbouring permissions join.
+    // Adjacent permissions are merged.
     _ = try store.range("/a", "/c")
     #expect(throws: KVError.permissionDenied) { try store.range("/a", "/c0") }
   }
 
-  @Test func `without a certificate nothing is allowed, without a document everything`() throws {
-    let store = try guarded()
+  @Test func `roles deny a client without a certificate, and without roles all is allowed`() throws
+  {
+    let store = try makeStoreWithRoles()
     store.identity = nil
     #expect(throws: KVError.permissionDenied) { try store.range("/network/x") }
     #expect(throws: KVError.permissionDenied) { try store.grant(5, ttl: 5) }
@@ -144,8 +145,8 @@ private func guarded() throws -> Store {
   }
 
   @Test(arguments: ["", "n1/actual", "/", "n1/../n2", "{cn}"])
-  func `a name cannot leave its place`(name: String) throws {
-    let store = try guarded()
+  func `a crafted common name cannot escape its prefix`(name: String) throws {
+    let store = try makeStoreWithRoles()
     store.identity = node(Bytes(name))
     for key in ["/nodes/n1/actual/node", "/nodes/n2/actual/node", "/nodes//actual/x"] as [Bytes] {
       #expect(throws: KVError.permissionDenied) { try store.put(key) }
@@ -153,8 +154,8 @@ private func guarded() throws -> Store {
     }
   }
 
-  @Test func `a lease is revoked and renewed only by who may write all its keys`() throws {
-    let store = try guarded()
+  @Test func `revoking or renewing a lease requires write access to all its keys`() throws {
+    let store = try makeStoreWithRoles()
     store.identity = root
     try store.grant(5, ttl: 60)
     try store.put("/nodes/n1/heartbeat", lease: 5)
@@ -172,7 +173,7 @@ private func guarded() throws -> Store {
   }
 
   @Test func `a forbidden key between two permitted ones still protects its lease`() throws {
-    let store = try guarded()
+    let store = try makeStoreWithRoles()
     store.identity = root
     try store.grant(5, ttl: 60)
     for key: Bytes in ["/nodes/n1/actual/node", "/nodes/n1/desired/x", "/nodes/n1/heartbeat"] {
@@ -186,8 +187,8 @@ private func guarded() throws -> Store {
     try store.revoke(5)
   }
 
-  @Test func `a grant opens exactly its key while it exists`() throws {
-    let store = try guarded()
+  @Test func `a grant permits reading exactly its key while it exists`() throws {
+    let store = try makeStoreWithRoles()
     let secret: Bytes = "/registry/secrets/ns/db"
     store.identity = node("n1")
     #expect(throws: KVError.permissionDenied) { try store.range(secret) }
@@ -212,8 +213,8 @@ private func guarded() throws -> Store {
   }
 
   @Test(arguments: [false, true])
-  func `a watch that rests on a grant ends with it`(isCongested: Bool) throws {
-    let store = try guarded()
+  func `a watch that depends on a grant ends when the grant is deleted`(isCongested: Bool) throws {
+    let store = try makeStoreWithRoles()
     store.identity = root
     try store.put("/nodes/n1/grants/registry/secrets/ns/db")
     store.identity = node("n1")
@@ -224,7 +225,7 @@ private func guarded() throws -> Store {
     try store.put("/registry/secrets/ns/db", "seen")
     try store.delete("/nodes/n1/grants/registry/secrets/ns/db")
     try store.put("/registry/secrets/ns/db", "not for n1")
-    // Granted again before anybody looked: the gap must still not be shown.
+    // Granted again before the next pump. Events from the gap must still not be delivered.
     try store.put("/nodes/n1/grants/registry/secrets/ns/db")
     let responses = store.pump()[4] ?? []
     let values = responses.flatMap(\.events).compactMap(\.kv?.value)
@@ -235,7 +236,7 @@ private func guarded() throws -> Store {
   }
 
   @Test func `replaced roles end the watches that they no longer permit`() throws {
-    let store = try guarded()
+    let store = try makeStoreWithRoles()
     store.identity = node("n1")
     store.watch(WatchCreateRequest(key: "/nodes/n1/", rangeEnd: "/nodes/n10"), stream: 1)
     store.watch(WatchCreateRequest(key: "/network/", rangeEnd: "/network0"), stream: 2)
@@ -258,7 +259,7 @@ private func guarded() throws -> Store {
     #"{"roles": [{"name": "a", "permissions": [{"grants": "/g/{cn}", "access": "read"}]}]}"#,
     #"{"roles": [{"name": "a", "permissions": [{"key": "/{cn}/", "rangeEnd": "/{cn}0", "access": "read"}]}]}"#,
   ])
-  func `a placeholder must be a whole component`(text: String) {
+  func `a placeholder must be a complete path component`(text: String) {
     #expect(throws: CertificateRolesError.unsafePlaceholder(path: "roles[0].permissions[0]")) {
       try CertificateRoles(parsing: Bytes(text))
     }
@@ -274,7 +275,7 @@ private func guarded() throws -> Store {
     #"{"roles": [{"name": "a", "permissions": [{"key": "b", "rangeEnd": "a", "access": "read"}]}]}"#,
     #"{"roles": [{"name": "a", "permissions": [{"grants": "/g", "access": "write"}]}]}"#,
   ])
-  func `other documents are refused`(text: String) {
+  func `malformed role documents are rejected`(text: String) {
     #expect(throws: CertificateRolesError.self) { try CertificateRoles(parsing: Bytes(text)) }
   }
 }

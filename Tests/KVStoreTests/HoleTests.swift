@@ -21,11 +21,11 @@ import Testing
     while store.space.isCompacting { store.space.compactSlice(bytesMax: 1000, leavesHoles: true) }
   }
 
-  /// Counts the first segments that are gone.
+  /// The number of initial segments that were replaced.
   private var rewritten: Int { Set(first).subtracting(store.space.segments).count }
 
   private func restarted() throws -> Store {
-    var restoration = try KeySpaceRestoration(manifest: store.space.checkpoint().manifest)
+    var restoration = try KeySpaceRestorer(manifest: store.space.checkpoint().manifest)
     while let id = restoration.next {
       let bytes = store.space.segment(id)
       try restoration.add(#require(bytes))
@@ -35,7 +35,7 @@ import Testing
     return restarted
   }
 
-  @Test func `rewrites a segment only once a quarter of it is stale`() throws {
+  @Test func `a segment is rewritten only once a quarter of it is stale`() throws {
     for round in 0..<3 {
       #expect(rewritten == 0)
       for number in stride(from: round, to: 1000, by: 10) {
@@ -49,7 +49,7 @@ import Testing
     #expect(rewritten == first.count)
   }
 
-  @Test func `brings no key back whose deletion is gone and whose value is a hole`() throws {
+  @Test func `a deleted key stays deleted when its old value remains as a hole`() throws {
     try store.delete("k1005")
     for _ in 0..<300 { try store.put("busy", "value") }
     try compact()
@@ -59,15 +59,15 @@ import Testing
     #expect(try again.range("k", "l").kvs == store.range("k", "l").kvs)
   }
 
-  @Test func `is completed by a defragmentation`() throws {
+  @Test func `a defragmentation removes the holes`() throws {
     try store.put("k1005", "second")
     try compact()
     let expected = try store.range("k", "l")
-    try store.space.beginDefragmentation(identity: nil)
+    try store.space.startDefragmentation(identity: nil)
     finish()
     #expect(rewritten == 1)
     #expect(try store.range("k", "l") == expected)
-    // Without holes the manifest is one of version 1 again.
+    // Without holes, the manifest is version 1 again.
     let manifest = store.space.checkpoint().manifest
     #expect(manifest[4] == 1)
   }

@@ -4,7 +4,7 @@ import KVStore
 import Protobuf
 import Testing
 
-/// What a file on a disk would hold, in memory; not always what was asked for.
+/// An in-memory stand-in for a mapped file, whose content can be altered.
 private final class MappedCopy: MappedFile {
   let bytes: UnsafeRawBufferPointer
   private(set) var releases = 0
@@ -27,7 +27,7 @@ private final class MappedCopy: MappedFile {
 @Suite struct `Mapped segments` {
   private static let every = RangeRequest(key: Bytes([0]), rangeEnd: Bytes([0]))
 
-  /// Whether the store takes a file with these bytes for a segment's.
+  /// Returns whether the store accepts a file with these bytes for the segment.
   private func map(_ id: SegmentID, to bytes: Bytes, in store: Store) -> Bool {
     store.space.map(id, to: MappedCopy(bytes))
   }
@@ -39,7 +39,7 @@ private final class MappedCopy: MappedFile {
 
   private func unmapped(_ store: Store) -> [SegmentID] { store.space.unmappedSegments }
 
-  /// A store with history in sealed segments, each in a file.
+  /// Returns a store whose history is in mapped sealed segments.
   private func mapped() throws -> Store {
     let store = Store(segmentBytes: 1024)
     for number in 0..<200 { try store.put(Bytes("key \(number % 50)"), Bytes("value \(number)")) }
@@ -49,7 +49,7 @@ private final class MappedCopy: MappedFile {
     return store
   }
 
-  @Test func `every revision reads as before`() throws {
+  @Test func `every revision reads the same from mapped segments`() throws {
     let store = try mapped()
     let plain = Store(segmentBytes: 1024)
     for number in 0..<200 { try plain.put(Bytes("key \(number % 50)"), Bytes("value \(number)")) }
@@ -63,7 +63,7 @@ private final class MappedCopy: MappedFile {
     #expect(checkpoint == expected)
   }
 
-  @Test func `writes and compactions go on`() throws {
+  @Test func `writes and compactions work with mapped segments`() throws {
     let store = try mapped()
     try store.put("key 7", "new")
     _ = try store.compact(store.space.revision)
@@ -74,7 +74,7 @@ private final class MappedCopy: MappedFile {
     #expect(found.first { $0.key == "key 8" }?.value == "value 158")
   }
 
-  @Test func `a file of other bytes is not taken`() throws {
+  @Test func `a file with different content is not mapped`() throws {
     let store = Store(segmentBytes: 1024)
     for number in 0..<40 { try store.put(Bytes("key \(number)"), Bytes("value \(number)")) }
     let id = try #require(unmapped(store).first)
@@ -86,7 +86,7 @@ private final class MappedCopy: MappedFile {
     #expect(unmapped(store).first == id)
   }
 
-  @Test func `what was looked at is given back`() throws {
+  @Test func `the pages of a mapped file are released after use`() throws {
     let store = Store(segmentBytes: 1024)
     for number in 0..<40 { try store.put(Bytes("key \(number)"), Bytes("value \(number)")) }
     let id = try #require(unmapped(store).first)
@@ -150,7 +150,7 @@ private final class MappedCopy: MappedFile {
       return store.pump()
     case .hash: return try store.space.hash(at: 0).hash
     case .backup:
-      var (backup, parts) = (try store.space.beginBackup(identity: nil), [Bytes]())
+      var (backup, parts) = (try store.space.startBackup(identity: nil), [Bytes]())
       while !backup.isFinished, store.space.damagedSegment == nil {
         parts.append(backup.next(bytesMax: 1 << 20))
       }
@@ -164,7 +164,7 @@ private final class MappedCopy: MappedFile {
   }
 
   @Test(arguments: Operation.allCases)
-  func `is detected or does not change the result`(operation: Operation) throws {
+  func `a bit flip is detected or does not change the result`(operation: Operation) throws {
     let (intact, original) = try makeStore()
     let expected = try run(operation, on: intact)
     var detected = 0
@@ -182,15 +182,15 @@ private final class MappedCopy: MappedFile {
   }
 
   @Test(arguments: [false, true])
-  func `is detected while a long response is being sent`(keysOnly: Bool) throws {
+  func `a bit flip is detected while a long response is being sent`(keysOnly: Bool) throws {
     // The header and the key of the first record.
     for bit in 8 * 8..<59 * 8 {
       let (store, file) = try makeStore()
       var (request, before, after) = (Self.every, ByteBuffer(), ByteBuffer())
       request.keysOnly = keysOnly
-      var reading = try store.space.beginRange(request, identity: nil, header: Store.header)
+      var reading = try store.space.startRange(request, identity: nil, header: Store.header)
       store.space.continueRange(&reading, keysMax: 100)
-      var (first, second) = (reading.answer, reading.answer)
+      var (first, second) = (reading.response, reading.response)
       first.write(into: &before)
       file.flip(bit: bit)
       second.write(into: &after)

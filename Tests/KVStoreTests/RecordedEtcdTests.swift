@@ -5,16 +5,17 @@ import KVStore
 import Protobuf
 import Testing
 
-/// Replays what a real etcd was asked (Fixtures/kvstore/record.py) and compares byte for byte.
-@Suite struct `Answers are those of a recorded etcd` {
-  private static let folder = URL(filePath: #filePath)
+/// Replays requests recorded from a real etcd (Fixtures/kvstore/record.py) and compares the
+/// responses byte for byte.
+@Suite struct `Responses recorded from etcd` {
+  private static let directory = URL(filePath: #filePath)
     .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
     .appending(path: "Fixtures/kvstore")
 
   @Test(arguments: ["etcd-3.4.23-1", "etcd-3.4.23-2", "etcd-3.4.23-3"])
-  func `byte for byte`(name: String) throws {
+  func `the responses match the recording byte for byte`(name: String) throws {
     let text = try String(
-      contentsOf: Self.folder.appending(path: name + ".txt"), encoding: .utf8)
+      contentsOf: Self.directory.appending(path: name + ".txt"), encoding: .utf8)
     let lines = text.split(separator: "\n").filter { !$0.hasPrefix("#") }
     try #require(lines.count > 500)
     var replay = Replay()
@@ -46,7 +47,7 @@ import Testing
     return Bytes(bytes)
   }
 
-  /// The recorded member's identity: our answers carry the same.
+  /// Returns the recorded member's header, which the replayed responses also use.
   private static func header(_ hex: String) throws -> ResponseHeader {
     let response = try LeaseGrantResponse(decoding: try #require(bytes(hex)))
     return try #require(response.header)
@@ -60,19 +61,19 @@ private struct Replay: ~Copyable {
 
   init() {}
 
-  /// The line's rest as the recorder writes it.
+  /// Returns the result of a request in the recorder's line format.
   mutating func outcome(_ method: String, _ request: Bytes) -> String {
     do throws(KVError) {
       if method == "Watch/Watch" { return "= " + (try watch(request)) }
-      let answer = try answer(method, request)
+      let response = try execute(method, request)
       if step % 3 == 0 { space.compactSlice(bytesMax: 1) }
-      return "= " + answer.array.map { Self.hex($0) }.joined()
+      return "= " + response.array.map { Self.hex($0) }.joined()
     } catch {
       return "! \(error.status.code) \(error.status.text)"
     }
   }
 
-  /// All events that a watch gives, as one response without anything else.
+  /// Returns all events of a watch, combined into one response without other fields.
   private mutating func watch(_ request: Bytes) throws(KVError) -> String {
     let create: WatchCreateRequest = try RequestCheck.decode(request)
     var output = WatchOutput()
@@ -101,7 +102,7 @@ private struct Replay: ~Copyable {
     (byte < 16 ? "0" : "") + String(byte, radix: 16)
   }
 
-  private mutating func answer(_ method: String, _ request: Bytes) throws(KVError) -> Bytes {
+  private mutating func execute(_ method: String, _ request: Bytes) throws(KVError) -> Bytes {
     var buffer = ByteBuffer()
     switch method {
     case "KV/Range":
@@ -128,17 +129,17 @@ private struct Replay: ~Copyable {
     }
   }
 
-  private mutating func apply(_ kind: Command.Kind, _ body: Bytes) throws(KVError) -> Bytes {
+  private mutating func apply(_ kind: KVCommand.Kind, _ body: Bytes) throws(KVError) -> Bytes {
     step += 1
-    let command = Command(
+    let command = KVCommand(
       kind: kind, origin: NodeID(1), request: step, identity: nil, body: body)
     let batch = CommandBatch(
       clusterMilliseconds: 1000, wallTime: WallTime(milliseconds: 0), commands: [command])
     var outcomes = AppliedOutcomes()
-    space.apply(batch, answering: NodeID(1), header: header, into: &outcomes)
+    space.apply(batch, respondingTo: NodeID(1), header: header, into: &outcomes)
     switch outcomes.items[0].result {
-    case .answer(let range): return outcomes.buffer.bytes[range]
-    case .refused(let error): throw error
+    case .response(let range): return outcomes.buffer.bytes[range]
+    case .rejected(let error): throw error
     }
   }
 }

@@ -3,7 +3,7 @@ import EtcdAPI
 import KVStore
 import Protobuf
 
-/// A key space with one member's client in front of it: requests in, decoded responses out.
+/// A test wrapper for a key space that applies requests and returns decoded responses.
 final class Store {
   static let member = NodeID(7)
   static let header = ResponseHeader(clusterID: 1, memberID: 7, raftTerm: 3)
@@ -18,10 +18,10 @@ final class Store {
     space = KeySpace(configuration: KeySpaceConfiguration(segmentBytes: segmentBytes))
   }
 
-  /// Applies one command as a batch of its own and gives the encoded response.
-  func apply(_ kind: Command.Kind, _ body: Bytes) throws(KVError) -> Bytes {
+  /// Applies one command in its own batch and returns the encoded response.
+  func apply(_ kind: KVCommand.Kind, _ body: Bytes) throws(KVError) -> Bytes {
     requests += 1
-    let command = Command(
+    let command = KVCommand(
       kind: kind, origin: Store.member, request: requests, identity: identity, body: body)
     var batch = CommandBatch(
       clusterMilliseconds: time, wallTime: WallTime(milliseconds: 5), commands: [command])
@@ -33,27 +33,27 @@ final class Store {
       preconditionFailure("a batch is not read as it was written: \(error)")
     }
     var outcomes = AppliedOutcomes()
-    space.apply(batch, answering: Store.member, header: Store.header, into: &outcomes)
+    space.apply(batch, respondingTo: Store.member, header: Store.header, into: &outcomes)
     precondition(outcomes.items.count == 1 && outcomes.items[0].request == requests)
     switch outcomes.items[0].result {
-    case .answer(let range): return outcomes.buffer.bytes[range]
-    case .refused(let error): throw error
+    case .response(let range): return outcomes.buffer.bytes[range]
+    case .rejected(let error): throw error
     }
   }
 
   func apply<Response: ProtobufMessage>(
-    _ kind: Command.Kind, _ body: some ProtobufMessage, as type: Response.Type = Response.self
+    _ kind: KVCommand.Kind, _ body: some ProtobufMessage, as type: Response.Type = Response.self
   ) throws(KVError) -> Response {
     try RequestCheck.decode(try apply(kind, body.encoded))
   }
 
-  /// Lets time pass: ends leases that are due.
-  func pass(seconds: UInt64) {
+  /// Advances the cluster time, which expires the leases that are due.
+  func advanceTime(seconds: UInt64) {
     time += seconds * 1000
     var outcomes = AppliedOutcomes()
     let batch = CommandBatch(
       clusterMilliseconds: time, wallTime: WallTime(milliseconds: 5), commands: [])
-    space.apply(batch, answering: Store.member, header: Store.header, into: &outcomes)
+    space.apply(batch, respondingTo: Store.member, header: Store.header, into: &outcomes)
   }
 
   @discardableResult
@@ -144,10 +144,10 @@ final class Store {
       header: Store.header, into: &watches)
   }
 
-  /// Pumps until nothing is left and gives what each stream got since, in order.
+  /// Pumps until no work is left, and returns each stream's new responses in order.
   func pump(bytesMax: Int = 1 << 20) -> [UInt64: [WatchResponse]] {
     while pumpOnce(bytesMax: bytesMax) {}
-    return pumpNothing()
+    return takeResponses()
   }
 
   /// Returns whether there is more to do.
@@ -157,8 +157,8 @@ final class Store {
       into: &watches)
   }
 
-  /// What was said since without a pump, per stream.
-  func pumpNothing() -> [UInt64: [WatchResponse]] {
+  /// Returns each stream's pending responses, without pumping.
+  func takeResponses() -> [UInt64: [WatchResponse]] {
     var responses: [UInt64: [WatchResponse]] = [:]
     for item in watches.items {
       do throws(KVError) {

@@ -3,25 +3,25 @@ import Linux
 import Testing
 
 @Suite final class `Files on disk` {
-  private let folder: String
+  private let directory: String
 
   init() throws {
-    folder = "/tmp/keelson-linux-\(Machine.processID)-\(Machine.randomWord())"
-    try Files.makeFolder(folder)
+    directory = "/tmp/keelson-linux-\(Machine.processID)-\(Machine.randomWord())"
+    try Files.makeDirectory(directory)
   }
 
   deinit {
     do {
-      try Files.removeTree(folder)
+      try Files.removeTree(directory)
     } catch {
-      // A left-over folder under /tmp harms no test.
+      // A leftover directory under /tmp does not affect other tests.
       return
     }
   }
 
-  private func path(_ name: String) -> String { folder + "/" + name }
+  private func path(_ name: String) -> String { directory + "/" + name }
 
-  @Test func `what is written is read back, at any offset`() throws {
+  @Test func `written data can be read back at any offset`() throws {
     let file = try Files.open(path("a"), [.read, .write, .create])
     try file.write("hello world", at: 0)
     try file.write("WORLD", at: 6)
@@ -34,7 +34,7 @@ import Testing
     #expect(try Files.read(path("a")) == "hello")
   }
 
-  @Test func `a file that exists is not made exclusively`() throws {
+  @Test func `exclusive creation fails if the file exists`() throws {
     _ = try Files.open(path("a"), [.write, .create, .exclusive])
     #expect(throws: Errno.exists) {
       _ = try Files.open(self.path("a"), [.write, .create, .exclusive])
@@ -43,28 +43,28 @@ import Testing
 
   @Test func `errors have the kernel's number and text`() throws {
     #expect(throws: Errno.notFound) { _ = try Files.read(self.path("missing")) }
-    #expect(throws: Errno.notFolder) { _ = try Files.list("/etc/passwd") }
+    #expect(throws: Errno.notDirectory) { _ = try Files.list("/etc/passwd") }
     #expect(Errno.notFound.description == "No such file or directory")
     #expect(Errno.noSpace.description == "No space left on device")
   }
 
-  @Test func `a replaced file has the new contents and no draft beside it`() throws {
+  @Test func `a replaced file has the new contents and leaves no temporary file`() throws {
     try Files.replace(path("a"), with: "one", mode: 0o640)
     try Files.replace(path("a"), with: "two", mode: 0o640)
     #expect(try Files.read(path("a")) == "two")
-    #expect(try Files.list(folder) == ["a"])
+    #expect(try Files.list(directory) == ["a"])
     #expect(try Files.status(path("a")).mode == 0o640)
   }
 
-  @Test func `folders are made with those above, and removed with all below`() throws {
-    try Files.makeFolders(path("x/y/z") + "/")
-    try Files.makeFolders(path("x/y/z"))
+  @Test func `directories are created with their parents and removed recursively`() throws {
+    try Files.makeDirectories(path("x/y/z") + "/")
+    try Files.makeDirectories(path("x/y/z"))
     try Files.replace(path("x/y/file"), with: "1")
     try Files.makeLink(path("x/link"), to: "/etc")
     #expect(try Files.list(path("x")) == ["link", "y"])
     #expect(try Files.linkTarget(path("x/link")) == "/etc")
     #expect(try Files.status(path("x/link"), followLinks: false).kind == .link)
-    #expect(throws: Errno.folderNotEmpty) { try Files.removeFolder(self.path("x")) }
+    #expect(throws: Errno.directoryNotEmpty) { try Files.removeDirectory(self.path("x")) }
     try Files.removeTree(path("x"))
     try Files.removeTree(path("x"))
     #expect(!Files.exists(path("x")))
@@ -80,19 +80,19 @@ import Testing
     #expect(try second.tryLock())
   }
 
-  @Test func `allocated space is taken from the disk`() throws {
+  @Test func `allocating file space reserves disk blocks`() throws {
     let file = try Files.open(path("a"), [.write, .create])
     try file.allocate(from: 0, count: 1 << 20)
     #expect(try file.status().allocatedBytes >= 1 << 20)
-    #expect(try Files.space(folder).availableBytes > 0)
+    #expect(try Files.space(directory).availableBytes > 0)
   }
 
-  @Test func `a full device says so`() throws {
+  @Test func `a write to a full device fails with ENOSPC`() throws {
     let full = try Files.open("/dev/full", [.write])
     #expect(throws: Errno.noSpace) { try full.write("x") }
   }
 
-  @Test func `an epoll reports what is ready with the number it was given`() throws {
+  @Test func `epoll reports a ready descriptor with its registered data`() throws {
     var epoll = try Epoll()
     let pipe = try Pipe()
     try epoll.add(pipe.reader.rawValue, .readable, data: 77)

@@ -11,7 +11,7 @@ import Testing
     return try #require(Int(digits))
   }
 
-  /// Frees 32 blocks of 1 MiB between small ones, and returns the KiB that the kernel gets back.
+  /// Frees 32 blocks of 1 MiB between small ones, and returns the KiB released to the kernel.
   private static func releasedKiB() throws -> Int {
     let block = 1 << 20
     // malloc uses free space in the heap first, and the test runner leaves a varying amount of it.
@@ -32,16 +32,16 @@ import Testing
     return full - freed
   }
 
-  @Test func `gives large blocks back that are freed between small ones`() async {
+  @Test func `large blocks freed between small ones are released to the kernel`() async {
     await #expect(processExitsWith: .success) {
-      Machine.boundHeap()
+      Machine.limitHeapRetention()
       let released = try Self.releasedKiB()
       #expect(released > 28 << 10)
     }
   }
 
-  /// If this fails, `boundHeap` is no longer needed.
-  @Test func `keeps them where nothing bounds it`() async {
+  /// If this fails, `limitHeapRetention` is no longer needed.
+  @Test func `by default, malloc retains large blocks freed between small ones`() async {
     await #expect(processExitsWith: .success) {
       let released = try Self.releasedKiB()
       #expect(released <= 28 << 10)

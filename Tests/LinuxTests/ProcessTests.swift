@@ -3,7 +3,7 @@ import Linux
 import Testing
 
 @Suite struct `Processes` {
-  /// Runs a shell script and gives its output, errors among it, and its end.
+  /// Runs a shell script and returns its combined standard output and error, and its exit status.
   private func run(
     _ script: String, _ change: (inout ProcessSpecification) -> Void = { _ in }
   ) throws -> (output: String, exit: ProcessExit) {
@@ -12,40 +12,40 @@ import Testing
     specification.descriptors = [nil, pipe.writer.rawValue, pipe.writer.rawValue]
     change(&specification)
     let process = try Process.spawn(specification)
-    // Our copy of the writing end closes here, so that the reader sees the end.
+    // This closes the parent's copy of the write end, so that the reader gets end of file.
     let output = try pipe.takeReader().readToEnd()
     return (output.text, try process.wait())
   }
 
-  @Test func `exit codes and signals are told apart`() throws {
+  @Test func `exit codes and signals are distinguished`() throws {
     #expect(try run("exit 7").exit == .exited(code: 7))
     #expect(try run("kill -9 $$").exit == .killed(.kill))
     #expect(ProcessExit.killed(.kill).shellCode == 137)
   }
 
-  @Test func `what exec says comes back from spawn`() {
+  @Test func `spawn throws the error of exec`() {
     #expect(throws: Errno.notFound) { try Process.spawn(ProcessSpecification("/no/such")) }
     #expect(throws: Errno.accessDenied) { try Process.spawn(ProcessSpecification("/etc")) }
     var specification = ProcessSpecification("/bin/true")
-    specification.folder = "/no/such"
+    specification.directory = "/no/such"
     #expect(throws: Errno.notFound) { try Process.spawn(specification) }
     #expect(throws: Errno.invalid) {
       try Process.spawn(ProcessSpecification("/bin/true", ["a\0b"]))
     }
   }
 
-  @Test func `environment, folder and arguments arrive`() throws {
+  @Test func `the child receives its environment, working directory and arguments`() throws {
     let ran = try run("echo $A; pwd; echo \"$0|$1\"") {
       $0.environment = ["A=b c"]
-      $0.folder = "/usr"
+      $0.directory = "/usr"
       $0.arguments += ["zero", "one two"]
     }
     #expect(ran.output == "b c\n/usr\nzero|one two\n")
   }
 
-  @Test func `the child has its descriptors and no other`() throws {
+  @Test func `the child inherits only the specified descriptors`() throws {
     let extra = try Pipe()
-    // The listing itself opens 3 or, where that is taken, the next.
+    // ls itself opens descriptor 3, or the next one if 3 is in use.
     let plain = try run("ls /proc/self/fd")
     #expect(plain.output == "0\n1\n2\n3\n")
     let more = try run("ls /proc/self/fd; echo hello >&3") {
@@ -55,7 +55,7 @@ import Testing
     #expect(try extra.reader.read(100) == "hello\n")
   }
 
-  @Test func `descriptors may cross`() throws {
+  @Test func `descriptors are mapped correctly when sources and targets overlap`() throws {
     let first = try Pipe()
     let second = try Pipe()
     // Sources and targets overlap: 3 and 4 are likely the numbers of pipes in this process too.
@@ -66,7 +66,7 @@ import Testing
     #expect(try first.reader.read(10) == "b\n")
   }
 
-  @Test func `a session or group of its own has the child's number`() throws {
+  @Test func `the ID of a new session or process group is the child's PID`() throws {
     // Fields 5 and 6 of /proc/PID/stat.
     let fields = "set -- $(cat /proc/$$/stat); echo $$ $5 $6"
     let session = try run(fields) { $0.newSession = true }.output.split(separator: " ")
@@ -77,17 +77,17 @@ import Testing
     #expect(group[2].dropLast() != group[0])
   }
 
-  @Test func `blocked and ignored signals of the parent are not the child's`() throws {
-    // SIGPIPE ignored would make `yes | head` run on.
+  @Test func `the child does not inherit blocked or ignored signals`() throws {
+    // If SIGPIPE were ignored, `yes | head` would keep running.
     let ran = try run("grep -E 'Sig(Blk|Ign)' /proc/self/status")
     let masks = ran.output.split(separator: "\n").map { line in
       line.split(separator: "\t").last.flatMap { UInt64($0, radix: 16) }
     }
-    // 32 and 33 belong to the C library, which lets nobody change them (nptl(7)).
+    // Signals 32 and 33 are reserved by the C library and cannot be changed (nptl(7)).
     #expect(masks.map { $0.map { $0 & ~0x1_8000_0000 } } == [0, 0])
   }
 
-  @Test func `a process that is asked to end, ends, and is reaped once`() throws {
+  @Test func `a process exits on SIGTERM and is reaped once`() throws {
     let process = try Process.spawn(ProcessSpecification("/bin/sleep", ["100"]))
     #expect(try process.poll() == nil)
     let descriptor = try ProcessDescriptor(pid: process.pid)
@@ -98,14 +98,14 @@ import Testing
     #expect(throws: Errno.noProcess) { _ = try ProcessDescriptor(pid: process.pid) }
   }
 
-  @Test func `commands are found along the path`() {
+  @Test func `commands are looked up in the search path`() {
     #expect(Process.find("sh", path: "/nowhere:/bin") == "/bin/sh")
     #expect(Process.find("sh", path: "/nowhere") == nil)
     #expect(Process.find("/bin/sh", path: "") == "/bin/sh")
     #expect(Process.find("passwd", path: "/etc") == nil, "not executable")
   }
 
-  @Test func `a process sees itself`() throws {
+  @Test func `a process can read its own status`() throws {
     let own = try #require(try ProcessStatus.read(pid: Machine.processID))
     #expect(own.pid == Machine.processID)
     #expect(own.residentBytes > 1 << 20 && own.threadCount >= 1 && !own.isZombie)
@@ -113,7 +113,7 @@ import Testing
     #expect(try ProcessStatus.read(pid: 0x3FFF_FFFF) == nil)
   }
 
-  @Test func `a zombie is known as one`() throws {
+  @Test func `a zombie process is detected`() throws {
     let process = try Process.spawn(ProcessSpecification("/bin/true"))
     let deadline = Machine.now() + .seconds(5)
     while try ProcessStatus.read(pid: process.pid)?.isZombie == false {
@@ -122,7 +122,7 @@ import Testing
     #expect(try process.wait() == .exited(code: 0))
   }
 
-  @Test func `the machine's facts agree with its tools`() throws {
+  @Test func `machine information matches the output of system tools`() throws {
     #expect(try run("uname -n").output == Machine.hostName() + "\n")
     #expect(try run("nproc").output == "\(Machine.processorCount)\n")
     #expect(try run("getconf PAGESIZE").output == "\(Machine.pageBytes)\n")
@@ -135,9 +135,9 @@ import Testing
   }
 }
 
-@Suite struct `Texts of the proc file system` {
+@Suite struct `Parsing of proc files` {
   // The layout of proc_pid_stat(5).
-  @Test func `a command may hold spaces and parentheses`() {
+  @Test func `a command name may contain spaces and parentheses`() {
     let line =
       "42 (a) R (b) S 1 42 7 0 -1 4194560 100 0 0 0 250 50 0 0 20 0 3 0 987654 1000 25 18446744073709551615\n"
     let process = ProcessStatus.parse(line)
@@ -151,12 +151,12 @@ import Testing
   }
 
   @Test(arguments: ["", "1", "1 (x", "1 x) S", "1 (x) S 1 2", ")(", "x (y) S 1 1 1"])
-  func `what is no such line is nothing`(_ line: String) {
+  func `a malformed stat line is parsed as nil`(_ line: String) {
     #expect(ProcessStatus.parse(line) == nil)
   }
 
-  // Lines as cgroups(7) and proc_pid_mountinfo(5) lay them out.
-  @Test func `cgroup v1 has a folder per controller`() {
+  // The line formats of cgroups(7) and proc_pid_mountinfo(5).
+  @Test func `cgroup v1 has a directory for each controller`() {
     let hierarchy = CgroupHierarchy(
       mountInfo: """
         30 23 0:26 / /sys/fs/cgroup/memory rw,relatime - cgroup cgroup rw,memory
@@ -164,35 +164,35 @@ import Testing
         """,
       groups: "4:memory:/user/a\n3:cpu,cpuacct:/\n1:name=systemd:/init\n", unifiedControllers: "")
     #expect(hierarchy.mode == .v1)
-    #expect(hierarchy.ownFolder(controller: "memory") == "/sys/fs/cgroup/memory/user/a")
-    #expect(hierarchy.ownFolder(controller: "cpuacct") == "/sys/fs/cgroup/cpu,cpuacct")
-    #expect(hierarchy.ownFolder(controller: "pids") == nil)
+    #expect(hierarchy.ownDirectory(controller: "memory") == "/sys/fs/cgroup/memory/user/a")
+    #expect(hierarchy.ownDirectory(controller: "cpuacct") == "/sys/fs/cgroup/cpu,cpuacct")
+    #expect(hierarchy.ownDirectory(controller: "pids") == nil)
   }
 
-  @Test func `cgroup v2 has one folder for all`() {
+  @Test func `cgroup v2 has one directory for all controllers`() {
     let hierarchy = CgroupHierarchy(
       mountInfo: "29 23 0:25 / /sys/fs/cgroup rw,nosuid - cgroup2 cgroup2 rw,nsdelegate\n",
       groups: "0::/system.slice/a.service\n", unifiedControllers: "cpuset cpu io memory pids\n")
     #expect(hierarchy.mode == .v2)
     #expect(
-      hierarchy.ownFolder(controller: "memory") == "/sys/fs/cgroup/system.slice/a.service")
-    #expect(hierarchy.ownFolder(controller: "hugetlb") == nil)
+      hierarchy.ownDirectory(controller: "memory") == "/sys/fs/cgroup/system.slice/a.service")
+    #expect(hierarchy.ownDirectory(controller: "hugetlb") == nil)
   }
 
-  @Test func `a hybrid host has both`() {
+  @Test func `a hybrid host has both cgroup v1 and v2 mounts`() {
     let hierarchy = CgroupHierarchy(
       mountInfo: """
         30 23 0:26 / /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory
         40 23 0:30 / /sys/fs/cgroup/unified rw - cgroup2 cgroup2 rw
         """, groups: "4:memory:/\n0::/\n", unifiedControllers: "hugetlb")
     #expect(hierarchy.mode == .hybrid)
-    #expect(hierarchy.ownFolder(controller: "memory") == "/sys/fs/cgroup/memory")
-    #expect(hierarchy.ownFolder(controller: "hugetlb") == "/sys/fs/cgroup/unified")
+    #expect(hierarchy.ownDirectory(controller: "memory") == "/sys/fs/cgroup/memory")
+    #expect(hierarchy.ownDirectory(controller: "hugetlb") == "/sys/fs/cgroup/unified")
   }
 
-  @Test func `this host's own hierarchy exists where it says`() throws {
+  @Test func `the discovered cgroup mounts exist on this host`() throws {
     let hierarchy = try CgroupHierarchy.discover()
-    for (_, folder) in hierarchy.controllerMounts { #expect(Files.exists(folder)) }
+    for (_, directory) in hierarchy.controllerMounts { #expect(Files.exists(directory)) }
     if let unified = hierarchy.unifiedMount {
       #expect(try Files.space(unified).fileSystem == 0x6367_7270)
     }

@@ -5,36 +5,36 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `The agent's core on a hollow node` {
-  @Test func `a pod is run and reported once, when it runs`() throws {
+@Suite struct `The agent core on a hollow node` {
+  @Test func `a pod is started and reported once, when it is running`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(1))
+    harness.putPod("u1")
+    harness.advance(.seconds(1))
     #expect(harness.running("u1") == 1)
     #expect(try harness.phase("u1") == "Running")
-    #expect(harness.reports("u1") == 1)
+    #expect(harness.reportCount("u1") == 1)
     let desired = try #require(harness.store.keys["/nodes/n1/desired/pods/u1"])
     #expect(try harness.report("u1")?["desiredRevision"]?.int64 == desired.modRevision)
-    harness.pass(.seconds(600))
-    #expect(harness.reports("u1") == 1)
+    harness.advance(.seconds(600))
+    #expect(harness.reportCount("u1") == 1)
   }
 
-  @Test func `a pod that begins slowly is reported as pending first`() throws {
+  @Test func `a pod that starts slowly is first reported as Pending`() throws {
     var harness = NodeHarness(seed: 5) { $0.runtime.startMillisecondsMax = 600_000 }
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(2))
+    harness.putPod("u1")
+    harness.advance(.seconds(2))
     #expect(try harness.phase("u1") == "Pending")
-    harness.pass(.seconds(600))
+    harness.advance(.seconds(600))
     #expect(try harness.phase("u1") == "Running")
-    #expect(harness.reports("u1") == 2)
+    #expect(harness.reportCount("u1") == 2)
   }
 
-  @Test func `what the node reports of itself stands in the store`() throws {
+  @Test func `the node's status report is written to the store`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     let entry = try #require(harness.store.keys["/nodes/n1/actual/node"])
     let report = try JSONValue(parsing: entry.value)
     #expect(report["status"]?["capacity"]?["pods"]?.string == "110")
@@ -42,8 +42,10 @@ import Testing
     #expect(report["isolation"]?["runtime"]?.string == "hollow")
   }
 
-  /// Nothing is executed, so that nothing would ever come to its end.
-  @Test func `init containers do their work at once, sidecars stay, and the pod runs`() throws {
+  /// A hollow node executes nothing, so an init container would never exit on its own.
+  @Test func `init containers complete immediately, sidecars keep running, and the pod runs`()
+    throws
+  {
     var harness = NodeHarness()
     harness.start()
     let value = """
@@ -52,52 +54,52 @@ import Testing
       "containers":[{"name":"main","image":"x"}]}}
       """
     harness.store.put("/nodes/n1/desired/pods/u1", Bytes(value))
-    harness.settle()
-    harness.pass(.seconds(2))
+    harness.runUntilIdle()
+    harness.advance(.seconds(2))
     #expect(try harness.phase("u1") == "Running")
     #expect(harness.node.runtime.running.map(\.container) == ["side", "main"])
     let initial = try harness.report("u1")?["status"]?["initContainerStatuses"]
     #expect(initial?[2]?["state"]?["terminated"]?["exitCode"]?.int64 == 0)
   }
 
-  @Test func `a pod whose key goes is stopped, and its report goes`() throws {
+  @Test func `a pod whose key is deleted is stopped, and its report is deleted`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(1))
-    harness.unwant("u1")
-    harness.pass(.seconds(1))
+    harness.putPod("u1")
+    harness.advance(.seconds(1))
+    harness.deletePod("u1")
+    harness.advance(.seconds(1))
     #expect(harness.running("u1") == 0 && harness.node.podUIDs.isEmpty)
     #expect(try harness.report("u1") == nil)
   }
 
-  /// Kubernetes: a container that ignores SIGTERM is killed after the grace period; a shorter one
-  /// that comes later shortens the wait.
+  /// As in Kubernetes, a container that ignores SIGTERM is killed after the grace period, and a
+  /// later, shorter grace period shortens the wait.
   @Test func `deletionGracePeriodSeconds is honoured, and shortened by a forced deletion`() {
     var harness = NodeHarness(seed: 3) { $0.runtime.stopMillisecondsMax = 1_000_000_000 }
     harness.start()
-    harness.want("u1", grace: 3600)
-    harness.pass(.seconds(1))
+    harness.putPod("u1", grace: 3600)
+    harness.advance(.seconds(1))
     let time: JSONValue = "2026-11-22T17:30:00Z"
-    harness.want(
+    harness.putPod(
       "u1", grace: 3600,
       metadata: [("deletionTimestamp", time), ("deletionGracePeriodSeconds", 20)])
-    harness.pass(.seconds(19))
+    harness.advance(.seconds(19))
     #expect(harness.running("u1") == 1)
-    harness.want(
+    harness.putPod(
       "u1", grace: 3600,
       metadata: [("deletionTimestamp", time), ("deletionGracePeriodSeconds", 0)])
-    harness.pass(.milliseconds(100))
+    harness.advance(.milliseconds(100))
     #expect(harness.running("u1") == 0)
   }
 
-  @Test func `a pod that is being deleted reports its end`() throws {
+  @Test func `a pod that is being deleted is reported as terminated`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(1))
-    harness.want("u1", metadata: [("deletionTimestamp", "2026-11-22T17:30:00Z")])
-    harness.pass(.seconds(1))
+    harness.putPod("u1")
+    harness.advance(.seconds(1))
+    harness.putPod("u1", metadata: [("deletionTimestamp", "2026-11-22T17:30:00Z")])
+    harness.advance(.seconds(1))
     let report = try #require(try harness.report("u1"))
     let state = report["status"]?["containerStatuses"]?[0]?["state"]
     #expect(state?["terminated"]?["exitCode"]?.int64 == 143)
@@ -107,12 +109,13 @@ import Testing
         == harness.store.keys["/nodes/n1/desired/pods/u1"]?.modRevision)
   }
 
-  /// The kubelet tells ContainerStatusUnknown, exit code 137, of what it never started.
-  @Test func `a pod deleted before it began reports its end`() throws {
+  /// The kubelet reports ContainerStatusUnknown with exit code 137 for a container that it never
+  /// started.
+  @Test func `a pod deleted before it started is reported as terminated`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1", metadata: [("deletionTimestamp", "2026-11-22T17:30:00Z")])
-    harness.pass(.seconds(1))
+    harness.putPod("u1", metadata: [("deletionTimestamp", "2026-11-22T17:30:00Z")])
+    harness.advance(.seconds(1))
     let report = try #require(try harness.report("u1"))
     let state = report["status"]?["containerStatuses"]?[0]?["state"]
     #expect(state?["terminated"]?["reason"]?.string == "ContainerStatusUnknown")
@@ -121,26 +124,26 @@ import Testing
     #expect(harness.node.runtime.running.isEmpty)
   }
 
-  @Test func `a pod deleted while its container is being started reports its end`() throws {
+  @Test func `a pod deleted while its container is starting is reported as terminated`() throws {
     var harness = NodeHarness(seed: 5) { $0.runtime.startMillisecondsMax = 600_000 }
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(2))
+    harness.putPod("u1")
+    harness.advance(.seconds(2))
     #expect(try harness.phase("u1") == "Pending")
-    harness.want("u1", metadata: [("deletionTimestamp", "2026-11-22T17:30:00Z")])
-    harness.pass(.seconds(1200))
+    harness.putPod("u1", metadata: [("deletionTimestamp", "2026-11-22T17:30:00Z")])
+    harness.advance(.seconds(1200))
     #expect(try harness.phase("u1") == "Failed")
     #expect(harness.running("u1") == 0)
   }
 
-  @Test func `a value that is no pod is reported, and what ran is stopped`() throws {
+  @Test func `an invalid pod value is reported, and the running containers are stopped`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(1))
+    harness.putPod("u1")
+    harness.advance(.seconds(1))
     harness.store.put("/nodes/n1/desired/pods/u1", #"{"metadata":{"name":7}}"#)
-    harness.settle()
-    harness.pass(.seconds(1))
+    harness.runUntilIdle()
+    harness.advance(.seconds(1))
     #expect(harness.running("u1") == 0)
     let status = try harness.report("u1")?["status"]
     #expect(status?["reason"]?.string == "CreateContainerConfigError")
@@ -148,60 +151,61 @@ import Testing
     harness.store.put(
       "/nodes/n1/desired/pods/u1",
       #"{"metadata":{"name":7,"deletionTimestamp":"2026-11-22T17:30:00Z"}}"#)
-    harness.settle()
-    harness.pass(.seconds(1))
+    harness.runUntilIdle()
+    harness.advance(.seconds(1))
     #expect(try harness.phase("u1") == "Failed")
   }
 }
 
 @Suite struct `The agent's session with the store` {
-  /// The simulator's find (control plane, seed 927): the key was deleted in between, so that
-  /// comparing the key alone let the late report through, and it stood for ever.
-  @Test func `a report that comes late, behind its pod's end, is refused`() throws {
+  /// Found by the control plane simulation (seed 927): the key was deleted in the meantime, so
+  /// comparing only that key accepted the late report, which was then never removed.
+  @Test func `a delayed report that arrives after its pod was deleted is rejected`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.pass(.seconds(1))
-    harness.want("u1")
-    harness.settle()
-    harness.isCut = true
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
+    harness.putPod("u1")
+    harness.runUntilIdle()
+    harness.isPartitioned = true
+    harness.advance(.seconds(1))
     #expect(harness.running("u1") == 1)
     #expect(try harness.report("u1") == nil)
-    harness.isCut = false
-    harness.loseAnswers()
-    harness.pass(.seconds(2))
+    harness.isPartitioned = false
+    harness.failPendingCalls()
+    harness.advance(.seconds(2))
     #expect(try harness.phase("u1") == "Running")
-    harness.unwant("u1")
-    harness.pass(.seconds(60))
+    harness.deletePod("u1")
+    harness.advance(.seconds(60))
     #expect(try harness.report("u1") == nil)
-    harness.arriveLate()
+    harness.deliverDelayedCalls()
     #expect(try harness.report("u1") == nil)
   }
 
-  @Test func `a successor takes the heartbeat up under its lease`() throws {
+  @Test func `a restarted agent resumes the heartbeat with the existing lease`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(1))
+    harness.putPod("u1")
+    harness.advance(.seconds(1))
     let before = try #require(harness.store.keys["/nodes/n1/heartbeat"])
     harness.killAgent()
     harness.start()
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     let after = try #require(harness.store.keys["/nodes/n1/heartbeat"])
     #expect(after.createRevision == before.createRevision && after.lease == before.lease)
-    #expect(harness.running("u1") == 1 && harness.reports("u1") == 1)
+    #expect(harness.running("u1") == 1 && harness.reportCount("u1") == 1)
     #expect(harness.node.hasSession)
   }
 
-  @Test func `after its lease has lapsed it takes a new heartbeat before it writes`() throws {
+  @Test func `after its lease expires, the agent acquires a new heartbeat before it writes`() throws
+  {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1", policy: "Never")
-    harness.pass(.seconds(1))
+    harness.putPod("u1", policy: "Never")
+    harness.advance(.seconds(1))
     let before = try #require(harness.store.keys["/nodes/n1/heartbeat"])
     harness.store.expire(before.lease)
-    harness.want("u2")
-    harness.pass(.seconds(5))
+    harness.putPod("u2")
+    harness.advance(.seconds(5))
     let after = try #require(harness.store.keys["/nodes/n1/heartbeat"])
     #expect(after.createRevision > before.createRevision && after.lease != before.lease)
     let report = try #require(harness.store.keys["/nodes/n1/actual/pods/u2"])
@@ -209,105 +213,105 @@ import Testing
     #expect(harness.running("u1") == 1)
   }
 
-  @Test func `while another agent has the heartbeat nothing is read or written`() throws {
+  @Test func `the agent neither reads nor writes while another agent holds the heartbeat`() throws {
     var harness = NodeHarness()
-    guard case .leaseGrant(let other) = harness.store.answer(.leaseGrant(ttlSeconds: 10)) else {
+    guard case .leaseGrant(let other) = harness.store.handle(.leaseGrant(ttlSeconds: 10)) else {
       Issue.record("no lease")
       return
     }
     harness.store.put("/nodes/n1/heartbeat", "", lease: other.id)
-    harness.want("u1")
+    harness.putPod("u1")
     harness.start()
-    harness.pass(.seconds(9))
+    harness.advance(.seconds(9))
     #expect(harness.running("u1") == 0 && !harness.node.hasSession)
     #expect(harness.store.keys["/nodes/n1/actual/node"] == nil)
     harness.store.expire(other.id)
-    harness.pass(.seconds(3))
+    harness.advance(.seconds(3))
     #expect(harness.running("u1") == 1 && harness.node.hasSession)
   }
 
-  @Test func `a heartbeat without a lease is put under ours`() {
+  @Test func `the agent attaches its lease to a heartbeat key that has none`() {
     var harness = NodeHarness()
     harness.store.put("/nodes/n1/heartbeat", "")
     harness.start()
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     #expect(harness.store.keys["/nodes/n1/heartbeat"]?.lease != 0)
     #expect(harness.node.hasSession)
   }
 
-  @Test func `without the store the pods go on, also in the next life`() throws {
+  @Test func `pods keep running without the store, also after an agent restart`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(1))
-    harness.isCut = true
-    harness.pass(.seconds(4))
-    harness.loseAnswers()
+    harness.putPod("u1")
+    harness.advance(.seconds(1))
+    harness.isPartitioned = true
+    harness.advance(.seconds(4))
+    harness.failPendingCalls()
     #expect(!harness.node.hasSession)
     harness.killSupervisor(of: "u1")
-    harness.pass(.seconds(2))
+    harness.advance(.seconds(2))
     #expect(harness.running("u1") == 1 && harness.node.runtime.isSupervised("u1"))
     harness.killAgent()
     harness.start()
-    harness.pass(.seconds(2))
+    harness.advance(.seconds(2))
     #expect(harness.running("u1") == 1)
-    harness.loseAnswers()
-    harness.isCut = false
-    harness.pass(.seconds(10))
+    harness.failPendingCalls()
+    harness.isPartitioned = false
+    harness.advance(.seconds(10))
     #expect(harness.node.hasSession)
     #expect(
       try harness.report("u1")?["status"]?["containerStatuses"]?[0]?["restartCount"]?.int64 == 0)
   }
 
-  @Test func `a compacted watch is answered by reading all`() {
+  @Test func `the agent relists when its watch revision is compacted`() {
     var harness = NodeHarness()
     harness.start()
-    harness.want("stays")
-    harness.want("goes")
-    harness.pass(.seconds(1))
-    harness.isCut = true
-    harness.want("comes")
-    harness.unwant("goes")
+    harness.putPod("stays")
+    harness.putPod("goes")
+    harness.advance(.seconds(1))
+    harness.isPartitioned = true
+    harness.putPod("comes")
+    harness.deletePod("goes")
     for number in 0..<10 { harness.store.put(Bytes("/other/\(number)"), "") }
     harness.store.compact()
-    harness.isCut = false
-    harness.settle()
-    harness.pass(.seconds(2))
+    harness.isPartitioned = false
+    harness.runUntilIdle()
+    harness.advance(.seconds(2))
     #expect(harness.node.podUIDs == ["comes", "stays"])
     #expect(harness.running("stays") == 1 && harness.running("comes") == 1)
-    #expect(harness.reports("stays") == 1)
+    #expect(harness.reportCount("stays") == 1)
   }
 
   @Test func `a rebooted node runs its pods again`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1")
-    harness.want("done", policy: "Never")
-    harness.pass(.seconds(1))
+    harness.putPod("u1")
+    harness.putPod("done", policy: "Never")
+    harness.advance(.seconds(1))
     harness.reboot()
     #expect(harness.node.runtime.running.isEmpty)
     harness.start()
-    harness.pass(.seconds(2))
+    harness.advance(.seconds(2))
     #expect(harness.running("u1") == 1 && harness.running("done") == 0)
     #expect(try harness.phase("done") == "Failed")
   }
 
-  @Test func `told to stop it says so and leaves the pods`() {
+  @Test func `the agent confirms a stop request and leaves the pods running`() {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(1))
+    harness.putPod("u1")
+    harness.advance(.seconds(1))
     harness.stop()
     #expect(!harness.node.isAgentRunning && !harness.node.hasSession)
     #expect(harness.running("u1") == 1)
   }
 }
 
-/// Whatever happens to the agent, its supervisors, its node and the store: the end is right, and no
-/// container ever runs twice.
-@Suite struct `A hollow node under misfortunes` {
+/// Under any failure of the agent, its supervisors, its node or the store, the final state is
+/// correct and no container ever runs twice.
+@Suite struct `A hollow node with injected faults` {
   @Test(arguments: 0..<60)
-  func `it comes to what is desired`(seed: UInt64) throws {
+  func `the node converges to the desired state`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     var harness = NodeHarness(seed: seed) {
       $0.runtime.startMillisecondsMax = 300
@@ -316,16 +320,16 @@ import Testing
       $0.agent.backoff = RestartBackoff(base: .milliseconds(100), longest: .seconds(1))
     }
     harness.start()
-    var wanted: Set<String> = []
+    var desiredUIDs: Set<String> = []
     for step in 0..<120 {
       let uid = "u\(random.below(6))"
       switch random.below(12) {
       case 0, 1, 2:
-        harness.want(uid, grace: Int64(random.below(5)))
-        wanted.insert(uid)
+        harness.putPod(uid, grace: Int64(random.below(5)))
+        desiredUIDs.insert(uid)
       case 3:
-        harness.unwant(uid)
-        wanted.remove(uid)
+        harness.deletePod(uid)
+        desiredUIDs.remove(uid)
       case 4:
         harness.killAgent()
         harness.start()
@@ -334,91 +338,93 @@ import Testing
         harness.reboot()
         harness.start()
       case 7:
-        harness.isCut = random.chance(Ratio(1, in: 2))
-        if !harness.isCut { harness.loseAnswers() }
+        harness.isPartitioned = random.chance(Ratio(1, in: 2))
+        if !harness.isPartitioned { harness.failPendingCalls() }
       case 8: harness.store.expire(harness.store.keys["/nodes/n1/heartbeat"]?.lease ?? 0)
       case 9: harness.store.compact()
-      case 10: harness.loseAnswers()
-      default: harness.pass(.milliseconds(random.below(2000)))
+      case 10: harness.failPendingCalls()
+      default: harness.advance(.milliseconds(random.below(2000)))
       }
       let names = harness.node.runtime.running.map(\.uid)
       try #require(Set(names).count == names.count, "twice at once, step \(step)")
     }
-    harness.isCut = false
-    harness.loseAnswers()
-    harness.pass(.seconds(60))
-    harness.loseAnswers()
-    harness.pass(.seconds(60))
-    #expect(Set(harness.node.podUIDs) == wanted)
-    // Those that end by themselves are between two lives now and then.
-    for uid in wanted { #expect(harness.reports(uid) > 0) }
+    harness.isPartitioned = false
+    harness.failPendingCalls()
+    harness.advance(.seconds(60))
+    harness.failPendingCalls()
+    harness.advance(.seconds(60))
+    #expect(Set(harness.node.podUIDs) == desiredUIDs)
+    // Containers that exit on their own may be waiting for a restart.
+    for uid in desiredUIDs { #expect(harness.reportCount(uid) > 0) }
     let reported = harness.store.keys.keys.filter { $0.hasPrefix("/nodes/n1/actual/pods/") }
-    #expect(Set(reported) == Set(wanted.map { Bytes("/nodes/n1/actual/pods/\($0)") }))
-    for uid in wanted {
+    #expect(Set(reported) == Set(desiredUIDs.map { Bytes("/nodes/n1/actual/pods/\($0)") }))
+    for uid in desiredUIDs {
       let status = try harness.report(uid)?["status"]?["containerStatuses"]?[0]
       #expect((status?["state"]?["running"] != nil) == (harness.running(uid) == 1))
     }
   }
 }
 
-/// What a node decides with all its pods in view.
+/// Node-level decisions that depend on all of the node's pods.
 @Suite struct `A node and its pods` {
   private func put(
-    _ harness: inout NodeHarness, _ uid: String, _ container: String, more: String = ""
+    _ harness: inout NodeHarness, _ uid: String, _ container: String, extraFields: String = ""
   ) {
     let value = """
-      {"metadata":{"name":"\(uid)","namespace":"default","uid":"\(uid)"},\(more)"spec":{
+      {"metadata":{"name":"\(uid)","namespace":"default","uid":"\(uid)"},\(extraFields)"spec":{
       "containers":[{"name":"main","command":["serve"],\(container)}]}}
       """
     harness.store.put(Bytes("/nodes/n1/desired/pods/\(uid)"), Bytes(value))
-    harness.settle()
+    harness.runUntilIdle()
   }
 
   private let port = #""ports":[{"containerPort":80,"hostPort":80}]"#
 
-  @Test func `of two pods that want one port the second has failed, for ever`() throws {
+  @Test func `the second of two pods that request the same host port fails permanently`() throws {
     var harness = NodeHarness()
     harness.start()
     put(&harness, "u1", port)
     put(&harness, "u2", port)
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     #expect(harness.running("u1") == 1 && harness.running("u2") == 0)
     let status = try #require(try harness.report("u2")?["status"])
     #expect(status["phase"]?.string == "Failed" && status["reason"]?.string == "NodePorts")
     #expect(
       status["message"]?.string == "Pod was rejected: Predicate NodePorts failed: "
         + "node(s) didn't have free ports for the requested pod ports")
-    // The port is free now, but what has failed has failed.
-    harness.unwant("u1")
-    harness.pass(.seconds(60))
+    // The port is free now, but a failed pod stays failed.
+    harness.deletePod("u1")
+    harness.advance(.seconds(60))
     harness.killAgent()
     harness.start()
-    harness.pass(.seconds(60))
+    harness.advance(.seconds(60))
     #expect(harness.running("u2") == 0)
     #expect(try harness.phase("u2") == "Failed")
     put(&harness, "u3", port)
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     #expect(harness.running("u3") == 1)
   }
 
-  @Test func `a pod that asks for more than there is fails, one that was taken stays`() throws {
+  @Test func `a pod that exceeds the node's capacity fails, and an admitted pod keeps running`()
+    throws
+  {
     var harness = NodeHarness { $0.processors = 2 }
     harness.start()
     put(&harness, "u1", #""resources":{"requests":{"cpu":"2"}}"#)
     put(&harness, "u2", #""resources":{"requests":{"cpu":"500"}}"#)
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     #expect(try harness.report("u2")?["status"]?["reason"]?.string == "OutOfcpu")
     #expect(
       try harness.report("u2")?["status"]?["message"]?.string == "Pod was rejected: "
         + "Node didn't have enough resource: cpu, requested: 500000, used: 2000, capacity: 2000")
     harness.killAgent()
     harness.start()
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     #expect(harness.running("u1") == 1)
     #expect(try harness.phase("u1") == "Running")
   }
 
-  @Test func `a pod whose node has other labels fails`() throws {
+  @Test func `a pod fails if its nodeSelector does not match the node's labels`() throws {
     var harness = NodeHarness()
     harness.start()
     let value = """
@@ -426,14 +432,13 @@ import Testing
       "nodeSelector":{"disk":"ssd"},"containers":[{"name":"main","command":["serve"]}]}}
       """
     harness.store.put("/nodes/n1/desired/pods/u1", Bytes(value))
-    harness.settle()
-    harness.pass(.seconds(1))
+    harness.runUntilIdle()
+    harness.advance(.seconds(1))
     #expect(try harness.report("u1")?["status"]?["reason"]?.string == "NodeAffinity")
   }
 
-  /// Its containers end at once; whatever is told of them, it is never that they are ready.
   @Test(arguments: 0..<20)
-  func `a pod whose containers end at once is never told to be ready`(seed: UInt64) throws {
+  func `a pod whose containers exit immediately is never reported as ready`(seed: UInt64) throws {
     var harness = NodeHarness(seed: seed) {
       $0.runtime.exits = .always
       $0.runtime.failures = .always
@@ -441,9 +446,9 @@ import Testing
       $0.agent.backoff = RestartBackoff(base: .milliseconds(200), longest: .seconds(1))
     }
     harness.start()
-    harness.want("u1")
+    harness.putPod("u1")
     for _ in 0..<600 {
-      harness.pass(.milliseconds(10))
+      harness.advance(.milliseconds(10))
       let status = try harness.report("u1")?["status"]
       #expect(status?["containerStatuses"]?[0]?["ready"]?.bool != true)
       for condition in status?["conditions"]?.array ?? []
@@ -454,27 +459,28 @@ import Testing
     #expect(try harness.report("u1") != nil)
   }
 
-  @Test func `why no supervisor works stands on the pod until one does`() {
+  @Test func `a supervisor failure stays in the pod status until a supervisor runs`() {
     var pod = AgentPod(uid: "u1")
     let value = #"{"metadata":{"name":"u1"},"spec":{"containers":[{"name":"a","command":["x"]}]}}"#
     let moment = Moment(instant: Instant(nanoseconds: 1), wall: WallTime(milliseconds: 1))
-    let desired = DesiredPodFile(revision: 3, value: Bytes(value))
-    pod.take(KeptPod(uid: "u1", desired: desired), for: PodReading(), at: moment)
+    let desired = StoredPodSpec(revision: 3, value: Bytes(value))
+    pod.specSaved(StoredPod(uid: "u1", spec: desired), for: PodDecodingContext(), at: moment)
     func state() -> PodStatus.State {
       pod.report(backoff: RestartBackoff(), host: []).status.containers[0].state
     }
-    pod.supervisorEnded(.failed("no space"), now: moment.instant)
+    pod.supervisorExited(.failed("no space"), now: moment.instant)
     #expect(state() == .waiting(reason: "CreateContainerError", message: "no space"))
     pod.observe(
-      ObservedPodState(generation: 1), isLocked: true, backoff: RestartBackoff(), at: moment)
+      ObservedPodState(generation: 1), isSupervisorLockHeld: true, backoff: RestartBackoff(),
+      at: moment)
     #expect(state() == .waiting(reason: "ContainerCreating", message: ""))
   }
 
-  @Test func `a value that cannot be run says so of its containers, too`() throws {
+  @Test func `a pod that cannot be run also reports the reason in its container statuses`() throws {
     var harness = NodeHarness { $0.agent.isHollow = false }
     harness.start()
     put(&harness, "u1", #""image":"nginx:1","tty":true"#)
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     let container = try harness.report("u1")?["status"]?["containerStatuses"]?[0]
     #expect(container?["image"]?.string == "nginx:1")
     let waiting = container?["state"]?["waiting"]
@@ -482,8 +488,8 @@ import Testing
     #expect(waiting?["message"]?.string?.hasSuffix(" spec.containers[0].tty") == true)
   }
 
-  /// The kubelet's words for what is not there (kubelet_pods.go makeEnvironmentVariables).
-  @Test func `variables come from ConfigMaps and Secrets, once these are there`() throws {
+  /// The messages for missing objects are the kubelet's (kubelet_pods.go makeEnvironmentVariables).
+  @Test func `variables are read from ConfigMaps and Secrets once these exist`() throws {
     var harness = NodeHarness { $0.agent.isHollow = false }
     harness.start()
     let reference = #"{"name":"db","key":"password"}"#
@@ -493,28 +499,28 @@ import Testing
         + #""env":[{"name":"PASSWORD","valueFrom":{"secretKeyRef":\#(reference)}},"#
         + #"{"name":"URL","value":"db://$(S_colour):$(PASSWORD)"}]"#)
     func message() throws -> String? { try harness.report("u1")?["status"]?["message"]?.string }
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     #expect(try message() == #"configmap "settings" not found"#)
     harness.store.put(
       "/registry/configmaps/default/settings", #"{"data":{"colour":"blue","a=b":"no name"}}"#)
     harness.store.put("/registry/secrets/default/db", #"{"data":{"user":"eA=="}}"#)
-    harness.pass(.seconds(6))
+    harness.advance(.seconds(6))
     #expect(try message() == "couldn't find key password in Secret default/db")
     harness.store.put("/registry/secrets/default/db", #"{"data":{"password":"aHVudGVy"}}"#)
-    harness.pass(.seconds(6))
+    harness.advance(.seconds(6))
     #expect(try harness.phase("u1") == "Running")
-    let environment = harness.node.orders("u1")?["main"]?.spec.environment
+    let environment = harness.node.desiredState("u1")?["main"]?.spec.environment
     #expect(
       environment
         == [
           EnvironmentVariable("S_colour", "blue"), EnvironmentVariable("PASSWORD", "hunter"),
           EnvironmentVariable("URL", "db://blue:hunter"),
         ])
-    // It keeps them, whatever becomes of the objects and of the agent.
+    // The pod keeps its variables when the objects are deleted or the agent restarts.
     harness.store.delete("/registry/secrets/default/db")
     harness.killAgent()
     harness.start()
-    harness.pass(.seconds(6))
+    harness.advance(.seconds(6))
     #expect(harness.running("u1") == 1)
     #expect(try harness.phase("u1") == "Running")
   }

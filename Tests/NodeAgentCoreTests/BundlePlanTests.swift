@@ -5,8 +5,8 @@ import Testing
 
 @testable import NodeAgentCore
 
-/// The cases that one host cannot show; test_confinement.py has those that it can.
-@Suite struct `The plan of a bundle` {
+/// Cases that cannot be tested on a single host. test_confinement.py covers the others.
+@Suite struct `OCI bundle planning` {
   private let host = ContainerHost(architecture: "amd64", memoryBytes: 1 << 30)
   private let passwd =
     "#ann:x:5:5\nroot:x:0:0::/root\nann:x:1000:1001::/ann\n77:x:0:0\nbig:x:4294967295:0"
@@ -18,18 +18,20 @@ import Testing
      {"names":["without"],"excludes":{"caps":["CAP_BPF"]}}]}
     """
 
-  private func security(_ own: JSONValue, pod: JSONValue = nil) throws -> ContainerSecurity {
+  private func security(_ containerContext: JSONValue, pod: JSONValue = nil) throws
+    -> ContainerSecurity
+  {
     try ContainerSecurity(
-      PodReader(["securityContext": own], path: "c"),
+      PodReader(["securityContext": containerContext], path: "c"),
       pod: PodReader(["securityContext": pod], path: "spec"))
   }
 
   private func plan(
-    _ own: JSONValue, on other: ContainerHost? = nil, imageVolumes: [String] = []
+    _ containerContext: JSONValue, on other: ContainerHost? = nil, imageVolumes: [String] = []
   ) throws -> BundlePlan {
     var spec = ContainerSpec(name: "c", arguments: ["sh"])
     spec.oci = OCIContainer(imageName: "i", image: LocalImage(id: "i"))
-    spec.oci?.security = try security(own)
+    spec.oci?.security = try security(containerContext)
     spec.oci?.image.volumes = imageVolumes
     var sandbox = Sandbox(id: "s")
     sandbox.mounts = ["/etc/hosts", "/dev/shm"].map { BindMount(source: "sandbox", target: $0) }
@@ -40,7 +42,7 @@ import Testing
     plan.configuration(try plan.process(), root: "r", cgroup: "g")
   }
 
-  @Test func `a field that cannot be honoured is named`() {
+  @Test func `an unsupported or invalid securityContext field is reported by path`() {
     let table: [(JSONValue, JSONValue, String)] = [
       (["new": true], ["newer": 1], "spec.securityContext.newer, c.securityContext.new"),
       (["runAsUser": -1], nil, "c.securityContext.runAsUser"),
@@ -54,13 +56,13 @@ import Testing
         "localhostProfile"
       ),
     ]
-    for (own, pod, field) in table {
-      let error = #expect(throws: PodError.self) { try security(own, pod: pod) }
+    for (containerContext, pod, field) in table {
+      let error = #expect(throws: PodError.self) { try security(containerContext, pod: pod) }
       #expect(error?.message.contains(field) == true, "\(field)")
     }
   }
 
-  @Test func `single capabilities count more than ALL`() throws {
+  @Test func `individual capabilities take precedence over ALL`() throws {
     let table: [(JSONValue, UInt64)] = [
       (["add": ["ALL"], "drop": ["CHOWN"]], 0x1ff_ffff_fffe),
       (["add": ["cap_bpf", "ALL"], "drop": ["all"]], 1 << 39),
@@ -73,9 +75,11 @@ import Testing
   }
 
   // OCI image specification, config.md, "User".
-  @Test func `an image names its user in six forms, and cannot pass root off as another`() throws {
+  @Test func `an image user may have six forms, and none of them lets root bypass runAsNonRoot`()
+    throws
+  {
     let accounts = ImageAccounts(passwd: passwd, group: group)
-    let careful = try security(nil, pod: ["runAsNonRoot": true])
+    let nonRoot = try security(nil, pod: ["runAsNonRoot": true])
     let table: [(String, ids: [UInt32]?, isRefused: Bool)] = [
       ("", [0, 0, 0, 10], true), ("00:5", [0, 5, 5, 10], true), (":5", [0, 5, 5, 10], true),
       ("ann", [1000, 1001, 50, 1001], true), ("1000", [1000, 1001, 50, 1001], false),
@@ -84,19 +88,20 @@ import Testing
       ("bob", nil, true), ("big", nil, true), ("4294967295", nil, true),
     ]
     for (name, expected, isRefused) in table {
-      let user = try? accounts.user(for: careful, imageUser: name)
+      let user = try? accounts.user(for: nonRoot, imageUser: name)
       let ids: [UInt32]? = user.map { [$0.id, $0.group] + $0.groups }
       #expect(ids == expected, "\(name)")
-      #expect((careful.refusal(imageUser: name) != nil) == isRefused, "\(name)")
+      #expect((nonRoot.nonRootViolation(imageUser: name) != nil) == isRefused, "\(name)")
     }
     let root = try security(["runAsUser": 0], pod: ["runAsNonRoot": true, "runAsUser": 1])
-    #expect(root.refusal(imageUser: "1") == "container's runAsUser breaks non-root policy")
+    #expect(root.nonRootViolation(imageUser: "1") == "container's runAsUser breaks non-root policy")
   }
 
-  @Test func `a seccomp rule counts by architecture and capabilities`() throws {
+  @Test func `a seccomp rule applies depending on the architecture and capabilities`() throws {
     let parsed = try SeccompProfile(Bytes(profile), path: "p")
     let table: [(String, Capabilities, [String])] = [
-      ("amd64", .usual, ["read", "other", "without"]), ("arm64", .all, ["read", "arm", "both"]),
+      ("amd64", .containerDefault, ["read", "other", "without"]),
+      ("arm64", .all, ["read", "arm", "both"]),
     ]
     for (architecture, held, expected) in table {
       let rules = parsed.json(architecture: architecture, capabilities: held)["syscalls"]?.array
@@ -106,16 +111,19 @@ import Testing
     #expect(throws: HostFailure.self) { try SeccompProfile("{}", path: "p") }
   }
 
-  @Test func `labels are enforced or refused where the host has them`() throws {
-    var labelling = host
-    labelling.modules = SecurityModules(hasAppArmor: true, enforcesSELinux: true)
-    let armored: JSONValue = ["appArmorProfile": ["type": "Localhost", "localhostProfile": "p"]]
-    let process = try plan(armored, on: labelling).process()
+  @Test func `security labels are enforced or rejected on a host with AppArmor or SELinux`() throws
+  {
+    var hostWithModules = host
+    hostWithModules.modules = SecurityModules(hasAppArmor: true, enforcesSELinux: true)
+    let appArmorContext: JSONValue = [
+      "appArmorProfile": ["type": "Localhost", "localhostProfile": "p"]
+    ]
+    let process = try plan(appArmorContext, on: hostWithModules).process()
     #expect(process.json(["sh"], isTerminal: false)["apparmorProfile"] == "p")
     #expect(try ContainerProcess(decoding: process.encoded) == process)
-    #expect(throws: HostFailure.self) { try plan(armored).process() }
+    #expect(throws: HostFailure.self) { try plan(appArmorContext).process() }
     let levelled: JSONValue = ["seLinuxOptions": ["level": "s0"]]
-    #expect(throws: HostFailure.self) { try plan(levelled, on: labelling).process() }
+    #expect(throws: HostFailure.self) { try plan(levelled, on: hostWithModules).process() }
     #expect(try plan(levelled).process().allowsDirectEntry)
   }
 
@@ -126,7 +134,7 @@ import Testing
     #expect(throws: HostFailure.self) { try plan(context).process() }
   }
 
-  @Test func `outer mounts come first, and volumes displace the usual ones`() throws {
+  @Test func `parent mounts come first, and volumes replace the default mounts`() throws {
     var plan = try plan(
       ["readOnlyRootFilesystem": true], imageVolumes: ["/ab", "/a/x", "/", "/x/..", "/proc"])
     plan.volumes = ["/a/b/c", "/dev/shm/", "/a", "/sys"].map { BindMount(source: "v", target: $0) }
@@ -141,31 +149,37 @@ import Testing
     #expect(document["linux"]?["rootfsPropagation"] == "rslave")
   }
 
-  @Test func `nonsense never traps, and what is understood outlasts its file`() throws {
+  @Test func `corrupted input never traps, and valid settings round-trip through their file`()
+    throws
+  {
     let context = """
       {"runAsUser":1000,"runAsGroup":2147483647,"runAsNonRoot":true,"procMount":"Unmasked",
        "capabilities":{"add":["BPF"]},"allowPrivilegeEscalation":false,"readOnlyRootFilesystem":true,
        "seccompProfile":{"type":"Localhost","localhostProfile":"a/b"},"seLinuxOptions":{"level":"s0"}}
       """
     var random = PRNG(seed: 5)
-    func damaged(_ text: String) -> Bytes {
-      let signs = Array(":,\n-09/ \0".utf8) + [0xff]
-      return Bytes(text.utf8.map { random.below(150) == 0 ? signs[random.below(signs.count)] : $0 })
+    func corrupted(_ text: String) -> Bytes {
+      let characters = Array(":,\n-09/ \0".utf8) + [0xff]
+      return Bytes(
+        text.utf8.map { random.below(150) == 0 ? characters[random.below(characters.count)] : $0 })
     }
-    var understood = 0
+    var parsedCount = 0
     for _ in 0..<1000 {
-      let accounts = ImageAccounts(passwd: damaged(passwd).text, group: damaged(group).text)
-      guard let own = try? JSONValue(parsing: damaged(context)), var plan = try? plan(own) else {
+      let accounts = ImageAccounts(passwd: corrupted(passwd).text, group: corrupted(group).text)
+      guard let containerContext = try? JSONValue(parsing: corrupted(context)),
+        var plan = try? plan(containerContext)
+      else {
         continue
       }
       plan.accounts = accounts
-      plan.seccomp = try? SeccompProfile(damaged(profile), path: "p")
+      plan.seccomp = try? SeccompProfile(corrupted(profile), path: "p")
       _ = try configuration(plan)
-      _ = try? ContainerProcess(decoding: damaged(plan.process().encoded.text))
-      let read = try security(own, pod: ["fsGroup": 3, "supplementalGroupsPolicy": "Strict"])
-      #expect(try ContainerSecurity(FileReader(holding: read.json)) == read)
-      understood += 1
+      _ = try? ContainerProcess(decoding: corrupted(plan.process().encoded.text))
+      let read = try security(
+        containerContext, pod: ["fsGroup": 3, "supplementalGroupsPolicy": "Strict"])
+      #expect(try ContainerSecurity(StateFileReader(holding: read.json)) == read)
+      parsedCount += 1
     }
-    #expect(understood > 100)
+    #expect(parsedCount > 100)
   }
 }

@@ -4,7 +4,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-/// Answers at chosen times, and what the container counts as then.
+/// Feeds check results to a container at chosen times, and verifies its state.
 @Suite struct `A container's health` {
   private let process = ProcessIdentity(pid: 7, startTicks: 99, boot: "b")
 
@@ -18,65 +18,65 @@ import Testing
   ) -> ContainerHealth {
     let running = RunningProcess(
       attempt: 1, process: process, startedAt: WallTime(milliseconds: 5))
-    return ContainerHealth(running, traits: traits, previous: previous, ran: ran, now: time(0))
+    return ContainerHealth(running, traits: traits, previous: previous, runTime: ran, now: time(0))
   }
 
-  /// Lets time pass; every look is answered by what `sight` tells of the time, in milliseconds.
-  private func look(
-    _ health: inout ContainerHealth, until end: Int64, _ sight: (Int64) -> ProcessSight
+  /// Advances time. `activity` gives the result of each inspection, from the time in milliseconds.
+  private func inspect(
+    _ health: inout ContainerHealth, until end: Int64, _ activity: (Int64) -> ProcessActivity
   ) {
     for millisecond in 0...end {
-      for question in health.ask(now: time(millisecond)) where question == .look {
-        health.answered(.look, .seen(sight(millisecond)), now: time(millisecond))
+      for check in health.startDueChecks(now: time(millisecond)) where check == .inspect {
+        health.handleResult(.inspect, .inspected(activity(millisecond)), now: time(millisecond))
       }
     }
   }
 
-  /// `false` runs for a few milliseconds once it has the processor: on a busy host, long after the
-  /// record names it.
+  /// `false` runs for a few milliseconds once it is scheduled, which on a busy host can be long
+  /// after it is recorded.
   @Test(arguments: [1, 30, 400])
-  func `a program that ends at once is never ready`(begins: Int64) {
+  func `a program that exits immediately is never ready`(startDelay: Int64) {
     var health = health()
     var wasReady = false
     for end in stride(from: Int64(0), through: 3000, by: 10) {
-      look(&health, until: end) { now in
-        now < begins ? .held : now < begins + 60 ? .busy : .gone
+      inspect(&health, until: end) { now in
+        now < startDelay ? .paused : now < startDelay + 60 ? .busy : .exited
       }
       wasReady = wasReady || health.isReady
     }
     #expect(!wasReady && !health.isSettling)
   }
 
-  /// It has the processor for itself too rarely to come to its end.
-  @Test func `a program that only computes is not ready within a second`() {
+  /// The program may be about to exit, but gets too little CPU time to do so.
+  @Test func `a program that never sleeps is not ready within the first second`() {
     var health = health()
-    look(&health, until: 900) { _ in .busy }
+    inspect(&health, until: 900) { _ in .busy }
     #expect(!health.isReady)
-    look(&health, until: 1500) { _ in .busy }
+    inspect(&health, until: 1500) { _ in .busy }
     #expect(health.isReady)
   }
 
-  @Test func `a program that waits for something is ready well under a second`() {
+  @Test func `a sleeping program is ready in well under a second`() {
     var health = health()
-    look(&health, until: 200) { $0 < 10 ? .held : $0 < 40 ? .busy : .waiting }
+    inspect(&health, until: 200) { $0 < 10 ? .paused : $0 < 40 ? .busy : .waiting }
     #expect(health.isReady && health.isStarted && !health.isSettling)
   }
 
-  @Test func `after a short run the next one must outlast it`() {
+  @Test func `after an early exit, the next attempt is ready only once it has run longer`() {
     let exit = ContainerExit(
       attempt: 1, code: 1, reason: .error, startedAt: WallTime(milliseconds: 0),
       finishedAt: WallTime(milliseconds: 1200), ranMilliseconds: 1200)
     var health = health(previous: exit)
-    look(&health, until: 1300) { _ in .waiting }
+    inspect(&health, until: 1300) { _ in .waiting }
     #expect(!health.isReady)
-    look(&health, until: 1400) { _ in .waiting }
+    inspect(&health, until: 1400) { _ in .waiting }
     #expect(health.isReady)
   }
 
-  /// An agent that comes back must not take its pods' readiness away.
-  @Test func `what ran before the agent came is ready at the first look`() {
+  /// An agent restart must not make its pods unready.
+  @Test func `a container that predates the agent is ready at the first inspection`() {
     var health = health(ran: .seconds(600))
-    look(&health, until: 0) { _ in .waiting }
+    inspect(&health, until: 0) { _ in .waiting }
     #expect(health.isReady)
   }
 
@@ -91,26 +91,28 @@ import Testing
     return probe
   }
 
-  /// Runs for so many seconds; the times at which the question was asked, in seconds.
+  /// Runs for the given seconds, and returns the seconds at which the check was started.
   private func run(
-    _ health: inout ContainerHealth, seconds: Range<Int64>, _ question: ContainerCall.Purpose,
-    _ isWell: (Int64) -> Bool
+    _ health: inout ContainerHealth, seconds: Range<Int64>, _ check: ContainerCall.Purpose,
+    _ isHealthy: (Int64) -> Bool
   ) -> [Int64] {
-    var asked: [Int64] = []
+    var probeTimes: [Int64] = []
     for tenth in seconds.lowerBound * 10..<seconds.upperBound * 10 {
       let now = time(tenth * 100)
-      for due in health.ask(now: now) {
-        if due == question { asked.append(tenth / 10) }
-        health.answered(
-          due, due == .look ? .seen(.waiting) : isWell(tenth / 10) ? .succeeded : .failed("no"),
+      for due in health.startDueChecks(now: now) {
+        if due == check { probeTimes.append(tenth / 10) }
+        health.handleResult(
+          due,
+          due == .inspect
+            ? .inspected(.waiting) : isHealthy(tenth / 10) ? .succeeded : .failed("no"),
           now: now)
       }
     }
-    return asked
+    return probeTimes
   }
 
-  /// core/v1 Probe: `successThreshold` and `failureThreshold` count answers in a row.
-  @Test func `readiness goes after three failures and comes back after two successes`() {
+  /// core/v1 Probe: `successThreshold` and `failureThreshold` count consecutive results.
+  @Test func `readiness is lost after three failures and restored after two successes`() {
     var traits = ContainerTraits()
     traits.readiness = probe(5, success: 2)
     var health = health(traits)
@@ -127,13 +129,13 @@ import Testing
   }
 
   private func run(
-    _ health: inout ContainerHealth, seconds: Range<Int64>, _ isWell: (Int64) -> Bool
+    _ health: inout ContainerHealth, seconds: Range<Int64>, _ isHealthy: (Int64) -> Bool
   ) -> [Int64] {
-    run(&health, seconds: seconds, .readiness, isWell)
+    run(&health, seconds: seconds, .readiness, isHealthy)
   }
 
-  /// What the agent's earlier life has counted is forgotten.
-  @Test func `one success is enough for what ran before the agent came`() {
+  /// The previous agent's success count is lost.
+  @Test func `one successful probe makes an adopted container ready`() {
     var traits = ContainerTraits()
     traits.readiness = probe(10, success: 2)
     traits.postStart = .exec(["true"])
@@ -146,15 +148,15 @@ import Testing
     #expect(health.isReady && !health.isFailing)
   }
 
-  @Test func `what was ready before stays so until the probe has failed as often as it must`() {
+  @Test func `an adopted container stays ready until its probe reaches the failure threshold`() {
     var traits = ContainerTraits()
     traits.readiness = probe(5)
     traits.startup = probe(10, failure: 1, delay: 700)
     var health = health(traits, ran: .seconds(600))
     health.adopt(now: time(0))
-    look(&health, until: 0) { _ in .waiting }
+    inspect(&health, until: 0) { _ in .waiting }
     #expect(!health.isReady)
-    health.inherit(isStarted: true, isReady: true)
+    health.restore(isStarted: true, isReady: true)
     #expect(health.isReady)
     #expect(run(&health, seconds: 0..<9) { _ in false } == [0, 5])
     #expect(health.isReady)
@@ -162,18 +164,18 @@ import Testing
     #expect(!health.isReady && !health.isFailing)
   }
 
-  /// Nobody else may claim that its container was ready: it is seen for the first time.
-  @Test func `what has just begun takes nothing over`() {
+  /// A container that has just started counts as new, so an earlier status does not apply to it.
+  @Test func `a container that has just started does not restore earlier probe results`() {
     var traits = ContainerTraits()
     traits.readiness = probe(5)
     var health = health(traits, ran: .milliseconds(500))
     health.adopt(now: time(0))
-    health.inherit(isStarted: true, isReady: true)
-    look(&health, until: 1000) { _ in .waiting }
+    health.restore(isStarted: true, isReady: true)
+    inspect(&health, until: 1000) { _ in .waiting }
     #expect(!health.isReady)
   }
 
-  @Test func `before it is ready for the first time it is asked each second`() {
+  @Test func `the readiness probe runs every second until its first success`() {
     var traits = ContainerTraits()
     traits.readiness = probe(10, delay: 2)
     var health = health(traits)
@@ -181,7 +183,7 @@ import Testing
     #expect(health.isReady)
   }
 
-  @Test func `liveness asks after a period and fails after so many in a row`() {
+  @Test func `the liveness probe starts after one period and fails at its failure threshold`() {
     var traits = ContainerTraits()
     traits.liveness = probe(10)
     var health = health(traits)
@@ -191,7 +193,7 @@ import Testing
     #expect(health.isFailing)
   }
 
-  @Test func `no other probe is asked until the startup probe has succeeded`() {
+  @Test func `no other probe runs until the startup probe has succeeded`() {
     var traits = ContainerTraits()
     traits.startup = probe(2, failure: 30)
     traits.liveness = probe(1, failure: 1)
@@ -204,7 +206,7 @@ import Testing
     #expect(health.isFailing)
   }
 
-  @Test func `a startup probe gives a container its period as often as it may fail`() {
+  @Test func `a startup probe allows failureThreshold full periods for the start`() {
     var traits = ContainerTraits()
     traits.startup = probe(5, failure: 2)
     var health = health(traits)
@@ -214,23 +216,23 @@ import Testing
     #expect(health.isFailing)
   }
 
-  @Test func `a postStart that fails ends the container, and one under way holds it back`() {
+  @Test func `a failed postStart hook stops the container, and a running one delays readiness`() {
     var traits = ContainerTraits()
     traits.postStart = .exec(["true"])
     var health = health(traits)
-    var asked = 0
+    var probeTimes = 0
     for tenth in 0..<20 {
       let now = time(Int64(tenth) * 100)
-      for question in health.ask(now: now) {
-        if question == .look { health.answered(.look, .seen(.waiting), now: now) }
-        if question == .postStart { asked += 1 }
+      for check in health.startDueChecks(now: now) {
+        if check == .inspect { health.handleResult(.inspect, .inspected(.waiting), now: now) }
+        if check == .postStart { probeTimes += 1 }
       }
     }
-    #expect(asked == 1 && !health.isReady && !health.isStarted && !health.isFailing)
+    #expect(probeTimes == 1 && !health.isReady && !health.isStarted && !health.isFailing)
     var failed = health
-    failed.answered(.postStart, .failed("code 1"), now: time(2000))
+    failed.handleResult(.postStart, .failed("code 1"), now: time(2000))
     #expect(failed.isFailing)
-    health.answered(.postStart, .succeeded, now: time(2000))
+    health.handleResult(.postStart, .succeeded, now: time(2000))
     #expect(health.isReady)
   }
 }

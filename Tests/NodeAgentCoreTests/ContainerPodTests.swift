@@ -5,8 +5,8 @@ import Testing
 
 @testable import NodeAgentCore
 
-/// Pods of containers on a node whose host is hollow. The texts are the kubelet's.
-@Suite struct `A pod of containers` {
+/// Container pods on a hollow host. The messages are the kubelet's.
+@Suite struct `A container pod` {
   private func harness() -> NodeHarness {
     var harness = NodeHarness {
       $0.agent.isHollow = false
@@ -25,8 +25,8 @@ import Testing
       "containers":[{"name":"main",\(container)}]}}
       """
     harness.store.put(Bytes("/nodes/n1/desired/pods/\(uid)"), Bytes(value))
-    harness.settle()
-    harness.pass(.milliseconds(1500))
+    harness.runUntilIdle()
+    harness.advance(.milliseconds(1500))
   }
 
   private func status(_ harness: NodeHarness) throws -> JSONValue {
@@ -38,7 +38,9 @@ import Testing
   }
 
   private func file(_ harness: NodeHarness, _ name: String) -> String? {
-    guard case .files(let files)? = harness.node.host.parts["u1"]?.volumes?.volumes.first?.backing
+    guard
+      case .files(let files)? = harness.node.host.podResources["u1"]?.volumes?.volumes.first?
+        .backing
     else { return nil }
     return files[ExactString(name)]?.bytes.text
   }
@@ -46,26 +48,28 @@ import Testing
   private static let mounting = #""image":"web:1","volumeMounts":[{"name":"v","mountPath":"/v"}]"#
   private static let settings = #""volumes":[{"name":"v","configMap":{"name":"settings"}}],"#
 
-  @Test func `it is reported once, with the address that the network gave`() throws {
+  @Test func `the pod is reported once, with the address that the network assigned`() throws {
     var harness = harness()
     let variable = #"{"name":"IP","valueFrom":{"fieldRef":{"fieldPath":"status.podIP"}}}"#
     put(&harness, #""image":"web:1","env":[\#(variable)]"#)
-    let address = try #require(harness.node.host.parts["u1"]?.address)
+    let address = try #require(harness.node.host.podResources["u1"]?.address)
     #expect(try status(harness)["podIP"]?.string == address)
     #expect(try status(harness)["hostIP"] == "127.0.0.1")
-    #expect(harness.node.orders("u1")?["main"]?.spec.environment.last?.value == address)
-    #expect(harness.reports("u1") == 1)
-    harness.unwant("u1")
-    harness.pass(.seconds(1))
-    #expect(harness.notices.map(\.reason) == ["Pulled", "Created", "Started", "Killing"])
-    #expect(harness.node.host.parts.isEmpty && harness.node.podUIDs.isEmpty)
+    #expect(harness.node.desiredState("u1")?["main"]?.spec.environment.last?.value == address)
+    #expect(harness.reportCount("u1") == 1)
+    harness.deletePod("u1")
+    harness.advance(.seconds(1))
+    #expect(harness.podEvents.map(\.reason) == ["Pulled", "Created", "Started", "Killing"])
+    #expect(harness.node.host.podResources.isEmpty && harness.node.podUIDs.isEmpty)
   }
 
   @Test(arguments: [("none", ""), ("web:1", #""runtimeClassName":"process","#)])
-  func `the image none and the class process choose the host`(image: String, spec: String) throws {
+  func `the image none and the runtime class process select host processes`(
+    image: String, spec: String
+  ) throws {
     var harness = harness()
     put(&harness, #""image":"\#(image)","command":["x"]"#, spec: spec)
-    #expect(harness.running("u1") == 1 && harness.node.host.parts.isEmpty)
+    #expect(harness.running("u1") == 1 && harness.node.host.podResources.isEmpty)
     #expect(try status(harness)["podIP"] == "127.0.0.1")
   }
 
@@ -73,26 +77,30 @@ import Testing
     (#""schedulingGroup":{"podGroupName":"a"},"#, "", "spec.schedulingGroup"),
     ("", #","ofLaterVersions":1"#, "spec.containers[0].ofLaterVersions"),
   ])
-  func `a field that is not honoured is named`(spec: String, more: String, field: String) throws {
+  func `an unsupported field is named in the waiting message`(
+    spec: String, extraFields: String, field: String
+  ) throws {
     var harness = harness()
-    put(&harness, #""image":"web:1""# + more, spec: spec)
+    put(&harness, #""image":"web:1""# + extraFields, spec: spec)
     #expect(try waiting(harness, "message") == "this node does not support " + field)
     #expect(harness.running("u1") == 0)
   }
 
-  @Test func `an unknown runtime handler is refused before any start`() throws {
+  @Test func `an unknown runtime handler is rejected before any container starts`() throws {
     var harness = harness()
     put(&harness, spec: #""runtimeClassName":"gvisor","#)
     #expect(try waiting(harness, "message")?.hasPrefix(#"no runtime for "gvisor""#) == true)
-    #expect(harness.node.orders("u1")?["main"] == nil)
+    #expect(harness.node.desiredState("u1")?["main"] == nil)
   }
 
-  @Test func `a profile that the host cannot enforce is refused before any start`() throws {
+  @Test func `a profile that the host cannot enforce is rejected before any container starts`()
+    throws
+  {
     var harness = harness()
     put(&harness, spec: #""securityContext":{"appArmorProfile":{"type":"RuntimeDefault"}},"#)
     #expect(try waiting(harness, "reason") == "CreateContainerConfigError")
     #expect(try waiting(harness, "message")?.hasPrefix("Cannot enforce AppArmor") == true)
-    #expect(harness.node.orders("u1")?["main"] == nil)
+    #expect(harness.node.desiredState("u1")?["main"] == nil)
   }
 
   /// Kubernetes' "Define a Command and Arguments for a Container".
@@ -101,61 +109,64 @@ import Testing
     (#","args":["$(A)"]"#, ["entry", "pod"]),
     (#","command":["c"],"args":["$(B)"]"#, ["c", "$(B)"]),
   ])
-  func `the pod overrides its image`(more: String, arguments: [String]) throws {
-    var reading = PodReading()
-    reading.runtime = .containers
+  func `the pod's command and args override those of the image`(
+    extraFields: String, arguments: [String]
+  ) throws {
+    var decodingContext = PodDecodingContext()
+    decodingContext.runtime = .containers
     let text = """
       {"metadata":{"name":"web"},"spec":{"containers":[{"name":"main","image":"web:1",
-      "env":[{"name":"A","value":"pod"}]\(more)}]}}
+      "env":[{"name":"A","value":"pod"}]\(extraFields)}]}}
       """
-    let setup = try #require(try Pod(decoding: Bytes(text), uid: "u1", for: reading).setup)
+    let setup = try #require(try Pod(decoding: Bytes(text), uid: "u1", for: decodingContext).setup)
     var image = LocalImage(id: "sha256:1")
-    (image.entrypoint, image.command, image.workingFolder) = (["entry"], ["$(A)"], "/app")
+    (image.entrypoint, image.command, image.workingDirectory) = (["entry"], ["$(A)"], "/app")
     image.environment = ["PATH=/bin", "A=image", "B=a=b"]
-    let spec = try setup.recipes[0].spec(image: image, in: setup, reading: reading)
-    #expect(spec.arguments == arguments && spec.workingFolder == "/app")
+    let spec = try setup.templates[0].spec(
+      image: image, in: setup, decodingContext: decodingContext)
+    #expect(spec.arguments == arguments && spec.workingDirectory == "/app")
     #expect(
       spec.environment.map { "\($0.name)=\($0.value)" }
         == ["PATH=/bin", "HOSTNAME=web", "A=pod", "B=a=b"])
   }
 
-  @Test func `a pull that fails says why, backs off and is tried again`() throws {
+  @Test func `a failed image pull is reported and retried with backoff`() throws {
     var harness = harness()
     harness.node.host.settings.failures = .always
     put(&harness)
     #expect(try waiting(harness, "reason") == "ErrImagePull")
     harness.node.host.settings.failures = .never
-    harness.pass(.seconds(8))
+    harness.advance(.seconds(8))
     #expect(try waiting(harness, "reason") == "ImagePullBackOff")
     #expect(
       try waiting(harness, "message")
         == #"Back-off pulling image "web:1": ErrImagePull: simulated failure"#)
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     #expect(try harness.phase("u1") == "Running")
   }
 
-  @Test func `its deadline counts while it waits for its image`() throws {
+  @Test func `the active deadline runs while the pod waits for its image`() throws {
     var harness = harness()
     harness.node.host.settings.failures = .always
     put(&harness, spec: #""activeDeadlineSeconds":5,"#)
-    harness.pass(.seconds(6))
+    harness.advance(.seconds(6))
     #expect(try status(harness)["reason"] == "DeadlineExceeded")
   }
 
-  @Test func `its deadline does not begin anew with its container or its agent`() throws {
+  @Test func `the active deadline is not reset when the container or the agent restarts`() throws {
     var harness = harness()
     put(&harness, Self.mounting, spec: Self.settings + #""activeDeadlineSeconds":20,"#)
-    harness.pass(.seconds(10))
+    harness.advance(.seconds(10))
     harness.store.put("/registry/configmaps/default/settings", "{}")
-    harness.pass(.seconds(5))
+    harness.advance(.seconds(5))
     #expect(harness.running("u1") == 1)
     harness.killAgent()
     harness.start()
-    harness.pass(.seconds(5))
+    harness.advance(.seconds(5))
     #expect(try status(harness)["reason"] == "DeadlineExceeded")
   }
 
-  @Test func `a volume follows its ConfigMap by a watch that ends with the pod`() throws {
+  @Test func `a volume tracks its ConfigMap with a watch that is canceled with the pod`() throws {
     var harness = harness()
     put(&harness, Self.mounting, spec: Self.settings)
     #expect(try waiting(harness, "message")?.hasSuffix(#"configmap "settings" not found"#) == true)
@@ -163,41 +174,41 @@ import Testing
     {
       harness.store.put("/registry/configmaps/default/settings", Bytes("{\(data)}"))
       harness.store.put("/registry/configmaps/default/settings2", #"{"data":{"a":"other"}}"#)
-      harness.settle()
+      harness.runUntilIdle()
       #expect(file(harness, "a") == text)
     }
     #expect(harness.store.watchCount == 2)
-    harness.unwant("u1")
-    harness.pass(.seconds(1))
+    harness.deletePod("u1")
+    harness.advance(.seconds(1))
     #expect(harness.store.watchCount == 1)
   }
 
-  @Test func `a new pod never gets older variables than it was made for`() {
+  @Test func `a new pod never gets ConfigMap values that are older than the pod`() {
     var harness = harness()
     let container = #""image":"web:1","envFrom":[{"configMapRef":{"name":"settings"}}]"#
     for (uid, colour) in [("u1", "blue"), ("u2", "red")] {
       harness.store.put(
         "/registry/configmaps/default/settings", Bytes(#"{"data":{"A":"\#(colour)"}}"#))
       put(&harness, container, uid: uid)
-      #expect(harness.node.orders(uid)?["main"]?.spec.environment.last?.value == colour)
+      #expect(harness.node.desiredState(uid)?["main"]?.spec.environment.last?.value == colour)
     }
-    #expect(harness.node.orders("u1")?["main"]?.attempt == 1)
+    #expect(harness.node.desiredState("u1")?["main"]?.attempt == 1)
   }
 
-  @Test func `a token is renewed after four fifths of its life`() throws {
+  @Test func `a token is renewed after 80 percent of its lifetime`() throws {
     var harness = harness()
     let source = #"{"serviceAccountToken":{"path":"token","expirationSeconds":600}}"#
     put(
       &harness, Self.mounting,
       spec: #""volumes":[{"name":"v","projected":{"sources":[\#(source)]}}],"#)
     let first = try #require(file(harness, "token"))
-    harness.pass(.seconds(475))
+    harness.advance(.seconds(475))
     #expect(file(harness, "token") == first)
-    harness.pass(.seconds(10))
+    harness.advance(.seconds(10))
     #expect(try #require(file(harness, "token")) != first)
   }
 
-  @Test func `a container is started again while the store is away`() {
+  @Test func `a container is restarted while the store is unavailable`() {
     var harness = NodeHarness {
       $0.agent.isHollow = false
       $0.agent.runtime = .containers
@@ -206,15 +217,17 @@ import Testing
     harness.start()
     harness.store.put("/registry/configmaps/default/settings", #"{"data":{"a":"blue"}}"#)
     put(&harness, Self.mounting, spec: Self.settings)
-    let attempt = harness.node.orders("u1")?["main"]?.attempt ?? .max
+    let attempt = harness.node.desiredState("u1")?["main"]?.attempt ?? .max
     harness.killAgent()
-    harness.isCut = true
+    harness.isPartitioned = true
     harness.start()
-    harness.pass(.seconds(120))
-    #expect(harness.node.orders("u1")?["main"]?.attempt ?? 0 > attempt)
+    harness.advance(.seconds(120))
+    #expect(harness.node.desiredState("u1")?["main"]?.attempt ?? 0 > attempt)
   }
 
-  @Test func `a resize happens in place, waits for room, or restarts as its policy says`() throws {
+  @Test func `a resize is applied in place, deferred, or by a restart, depending on its policy`()
+    throws
+  {
     var harness = harness()
     func resize(cpu: Int, memory: String = "64Mi") throws -> String {
       put(
@@ -223,36 +236,36 @@ import Testing
         "image":"web:1","resources":{"requests":{"cpu":"\(cpu)","memory":"\(memory)"}},
         "resizePolicy":[{"resourceName":"memory","restartPolicy":"RestartContainer"}]
         """)
-      let shown = try status(harness)["containerStatuses"]?[0]
+      let containerStatus = try status(harness)["containerStatuses"]?[0]
       let pending = try status(harness)["conditions"]?.array?.first {
         $0["type"] == "PodResizePending"
       }
-      return "\(shown?["resources"]?["requests"]?["cpu"]?.string ?? "") cores, "
-        + "\(shown?["restartCount"]?.int64 ?? -1) restarts \(pending?["reason"]?.string ?? "")"
+      return "\(containerStatus?["resources"]?["requests"]?["cpu"]?.string ?? "") cores, "
+        + "\(containerStatus?["restartCount"]?.int64 ?? -1) restarts \(pending?["reason"]?.string ?? "")"
     }
     #expect(try resize(cpu: 1) == "1 cores, 0 restarts ")
     #expect(try resize(cpu: 2) == "2 cores, 0 restarts ")
     #expect(try resize(cpu: 9) == "2 cores, 0 restarts Infeasible")
     put(&harness, #""image":"web:1","resources":{"requests":{"cpu":"5"}}"#, uid: "u2")
     #expect(try resize(cpu: 4) == "2 cores, 0 restarts Deferred")
-    harness.unwant("u2")
-    harness.pass(.seconds(6))
-    #expect(harness.node.orders("u1")?.resources.total.requests.cpuMillicores == 4000)
+    harness.deletePod("u2")
+    harness.advance(.seconds(6))
+    #expect(harness.node.desiredState("u1")?.resources.total.requests.cpuMillicores == 4000)
     #expect(try resize(cpu: 4, memory: "96Mi") == "4 cores, 1 restarts ")
   }
 
-  @Test func `an ephemeral container that cannot run leaves the others alone`() throws {
+  @Test func `an invalid ephemeral container does not affect the other containers`() throws {
     var harness = harness()
     put(&harness)
     let debuggers = #"{"name":"bad","image":"sh","ofLaterVersions":1},{"name":"good","image":"sh"}"#
     put(&harness, spec: #""ephemeralContainers":[\#(debuggers)],"#)
     #expect(harness.node.runtime.running.map(\.container) == ["main", "good"])
-    let shown = try status(harness)["ephemeralContainerStatuses"]
-    #expect(shown?[0]?["state"]?["waiting"]?["reason"] == "CreateContainerConfigError")
+    let containerStatus = try status(harness)["ephemeralContainerStatuses"]
+    #expect(containerStatus?[0]?["state"]?["waiting"]?["reason"] == "CreateContainerConfigError")
   }
 
   @Test(arguments: [("kube-root-ca.crt", 1), ("settings", 0)])
-  func `after a reboot it does without the store, unless it has files of its own there`(
+  func `after a reboot the pod starts without the store, unless it needs its own ConfigMap`(
     configMap: String, running: Int
   ) {
     var harness = harness()
@@ -263,27 +276,27 @@ import Testing
       &harness, Self.mounting,
       spec: #""volumes":[{"name":"v","projected":{"sources":[\#(parts)]}}],"#)
     harness.reboot()
-    harness.isCut = true
+    harness.isPartitioned = true
     harness.start()
-    harness.pass(.seconds(9))
+    harness.advance(.seconds(9))
     #expect(harness.running("u1") == 0)
-    harness.pass(.seconds(2))
+    harness.advance(.seconds(2))
     #expect(harness.running("u1") == running)
-    harness.isCut = false
-    harness.loseAnswers()
-    harness.pass(.seconds(10))
+    harness.isPartitioned = false
+    harness.failPendingCalls()
+    harness.advance(.seconds(10))
     #expect(harness.running("u1") == 1 && file(harness, "a") == "text")
   }
 
   /// Kubernetes' "Init Containers": if the pod restarts, all of them must execute again.
-  @Test func `init containers run again after a reboot, not after the agent's death`() {
+  @Test func `init containers run again after a reboot, but not after an agent crash`() {
     var harness = harness()
     put(&harness, spec: #""initContainers":[{"name":"first","image":"sh"}],"#)
     for (isRebooted, attempt) in [(false, 1), (true, 2)] {
       if isRebooted { harness.reboot() } else { harness.killAgent() }
       harness.start()
-      harness.pass(.seconds(2))
-      #expect(harness.node.orders("u1")?.containers.map(\.attempt) == [attempt, attempt])
+      harness.advance(.seconds(2))
+      #expect(harness.node.desiredState("u1")?.containers.map(\.attempt) == [attempt, attempt])
       #expect(harness.running("u1") == 1)
     }
   }

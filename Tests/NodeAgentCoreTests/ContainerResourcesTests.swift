@@ -18,12 +18,12 @@ import Testing
   }
 
   // Kubernetes: "Pod Quality of Service Classes", "Sidecar Containers", "Pod Overhead".
-  @Test func `a pod has the quality and the peak of its containers`() throws {
+  @Test func `a pod's QoS class and peak resources are derived from its containers`() throws {
     let amounts: JSONValue = ["cpu": "100m", "memory": "1k"]
     let (fixed, huge) = (container(nil, amounts), container(["memory": "7Ei"]))
     let sidecar: JSONValue = ["restartPolicy": "Always", "resources": ["limits": amounts]]
     let setUp = container(nil, ["cpu": "1", "memory": "500"])
-    let table: [(JSONValue, PodResources.Quality, [Int64?])] = [
+    let table: [(JSONValue, PodResources.QoSClass, [Int64?])] = [
       (
         ["containers": [container(["cpu": "0"])], "overhead": amounts], .bestEffort,
         [nil, nil, nil, nil]
@@ -51,20 +51,20 @@ import Testing
       let sums = [pod.total.requests, pod.total.limits].flatMap {
         [$0.cpuMillicores, $0.memoryBytes]
       }
-      #expect(pod.quality == quality && sums == expected, "\(spec.text()): \(pod)")
-      #expect(try PodResources(FileReader(holding: pod.json)) == pod)
+      #expect(pod.qosClass == quality && sums == expected, "\(spec.text()): \(pod)")
+      #expect(try PodResources(StateFileReader(holding: pod.json)) == pod)
     }
   }
 
-  @Test func `an unknown field is refused by name`() {
-    let asked: JSONValue = ["resources": ["claims": [["name": "a"]], "later": 1]]
-    #expect(throws: PodError.notHonoured(fields: ["c.resources.later"])) {
-      try ContainerResources(PodReader(asked, path: "c"))
+  @Test func `an unknown resources field is rejected by name`() {
+    let requested: JSONValue = ["resources": ["claims": [["name": "a"]], "later": 1]]
+    #expect(throws: PodError.unsupported(fields: ["c.resources.later"])) {
+      try ContainerResources(PodReader(requested, path: "c"))
     }
   }
 
   // KEP-2254 has the conversions: one core is 1024 shares, and a weight of 39.
-  @Test func `amounts become values that the kernel takes`() throws {
+  @Test func `requests and limits are converted to cgroup values that the kernel accepts`() throws {
     let table: [(CgroupValues, v1: [String], v2: [String])] = [
       (try values(nil, nil), ["-1", "2", "-1"], ["max", "1", "max"]),
       (try values(nil, ["cpu": "1m"]), ["-1", "2", "1000"], ["max", "1", "1000"]),
@@ -78,18 +78,18 @@ import Testing
       ),
     ]
     for (values, v1, v2) in table {
-      #expect(values.settings(.v1, countsSwap: false).map(\.text) == v1)
-      #expect(values.settings(.v2, countsSwap: false).map(\.text) == v2)
+      #expect(values.settings(.v1, hasSwapAccounting: false).map(\.text) == v1)
+      #expect(values.settings(.v2, hasSwapAccounting: false).map(\.text) == v2)
     }
-    let all = text(table[2].0.settings(.v2, countsSwap: true))
+    let all = text(table[2].0.settings(.v2, hasSwapAccounting: true))
     #expect(all == "memory.max=4096 memory.swap.max=0 cpu.weight=39 cpu.max=200000")
     #expect(text(table[1].0.limitSettings(.v1)) == "cpu.cfs_quota_us=1000")
   }
 
-  @Test func `a resize never puts an outer limit below an inner one`() throws {
-    let wanted = try values(nil, ["cpu": "1", "memory": "8192"])
+  @Test func `a resize never sets the memory-plus-swap limit below the memory limit`() throws {
+    let desired = try values(nil, ["cpu": "1", "memory": "8192"])
     let firsts = [4096, 16384, nil].map {
-      wanted.settings(.v1, countsSwap: true, oldMemoryBytes: $0)[0].file
+      desired.settings(.v1, hasSwapAccounting: true, oldMemoryBytes: $0)[0].file
     }
     #expect(
       firsts == ["memory.memsw.limit_in_bytes", "memory.limit_in_bytes", "memory.limit_in_bytes"])
@@ -97,23 +97,23 @@ import Testing
       ("200000 100000\n", "4096\n", "memory.max=8192 cpu.max=200000"),
       ("-1\n", "16384\n", "memory.max=16384"), ("1000\n", "max\n", "cpu.max=100000"),
     ] {
-      let wide = wanted.widened(to: CgroupValues(quota: quota, memory: memory))
+      let wide = desired.widened(to: CgroupValues(quota: quota, memory: memory))
       #expect(text(wide.limitSettings(.v2)) == expected)
     }
   }
 
-  @Test func `the score for the OOM killer follows the quality, as far as the host allows`() {
+  @Test func `the OOM score follows the QoS class, within the host's limits`() {
     var host = ContainerHost(architecture: "amd64", memoryBytes: 8000)
     #expect(
       [0, 2000, .max].map { host.oomScore(.burstable, requestedBytes: $0) } == [999, 750, 3])
     #expect(host.oomScore(.guaranteed, requestedBytes: 1) == -997)
-    host.capabilities = .usual
+    host.capabilities = .containerDefault
     #expect(host.oomScore(.guaranteed, requestedBytes: 1) == 0)
   }
 }
 
-extension FileReader {
-  /// Reads a value back from the text of a file.
+extension StateFileReader {
+  /// Serializes a value as a state file, and reads it back.
   init(holding value: JSONValue) throws {
     var object = try #require(value.object)
     object["format"] = "test"

@@ -23,27 +23,27 @@ import Testing
       #"{"metadata":{"name":"p"},"spec":{"containers":\#(containers),"volumes":[{"name":"v",\#(volume)}]}}"#
     let key = try #require(PodSources.key(.configMap, "map", in: "default"))
     let sources = [key: ["key": Bytes(Self.large)]]
-    var reading = PodReading()
+    var reading = PodDecodingContext()
     reading.runtime = .containers
     reading.sources = sources
     let setup = try #require(try Pod(decoding: Bytes(text), uid: "u", for: reading).setup)
     var image = LocalImage(id: "")
     image.command = ["true"]
     do throws(PodError) {
-      _ = try setup.recipes[0].spec(image: image, in: setup, reading: reading)
+      _ = try setup.templates[0].spec(image: image, in: setup, decodingContext: reading)
       _ = try setup.volumes.contents(
-        sources: sources, tokens: [:], fields: setup.fields(for: reading))
+        sources: sources, tokens: [:], fields: setup.fieldResolver(for: reading))
       return ""
     } catch {
       return error.message
     }
   }
 
-  @Test func `fails the container and names the field that is too large`() throws {
+  @Test func `an oversized expansion fails the container and names the field`() throws {
     let tenfold = list(10) {
       #"{"name":"A\#($0)","value":"\#(String(repeating: $0 == 0 ? "x" : "$(A\($0 - 1))", count: 10))"}"#
     }
-    let words = list(1000) { _ in #""$(A)""# }
+    let arguments = list(1000) { _ in #""$(A)""# }
     let maps = list(1000) { #"{"prefix":"P\#($0)","configMapRef":{"name":"map"}}"# }
     let keys = list(1000) {
       #"{"name":"K\#($0)","valueFrom":{"configMapKeyRef":{"name":"map","key":"key"}}}"#
@@ -52,9 +52,9 @@ import Testing
       "env[5]": #""env":\#(tenfold)"#, "env[20]": #""env":\#(keys)"#,
       "envFrom[20]": #""envFrom":\#(maps)"#,
       "command": #"\#(Self.variable),"command":["$(A)$(A)"]"#,
-      "args": #"\#(Self.variable),"args":\#(words)"#,
+      "args": #"\#(Self.variable),"args":\#(arguments)"#,
       "readinessProbe.exec.command":
-        #"\#(Self.variable),"readinessProbe":{"exec":{"command":\#(words)}}"#,
+        #"\#(Self.variable),"readinessProbe":{"exec":{"command":\#(arguments)}}"#,
       "volumeMounts[0].subPathExpr":
         #"\#(Self.variable),"volumeMounts":[{"name":"v","mountPath":"/v","subPathExpr":"$(A)"}]"#,
     ]
@@ -66,13 +66,13 @@ import Testing
 
   /// execve(2): MAX_ARG_STRLEN is 131,072 bytes, including the terminating zero.
   @Test(arguments: [(131_069, true), (131_070, false)])
-  func `accepts the longest variable that Linux does`(count: Int, isAccepted: Bool) throws {
+  func `the longest variable that Linux allows is accepted`(count: Int, isAccepted: Bool) throws {
     let message = try failure(
       #""env":[{"name":"A","value":"\#(String(repeating: "x", count: count))"}]"#)
     #expect(message.isEmpty == isAccepted)
   }
 
-  @Test func `is limited for the pod as a whole`() throws {
+  @Test func `the total expansion size of a pod is limited`() throws {
     #expect(try failure(Self.variable, others: 100) == "")
     #expect(try failure(Self.variable, others: 200).hasPrefix("spec.containers[0].env[0]"))
     #expect(throws: PodError.self) { try failure(Self.variable, others: 5000) }

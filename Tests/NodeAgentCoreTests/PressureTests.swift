@@ -18,11 +18,11 @@ import Testing
     return settings
   }
 
-  private func stocks(_ available: Int64) -> [PressureSignal: AvailableResource] {
+  private func resources(_ available: Int64) -> [PressureSignal: AvailableResource] {
     [.memory: AvailableResource(available: available, capacity: 1000)]
   }
 
-  @Test func `a threshold is an amount, a share, or the smaller of both`() {
+  @Test func `a threshold is an amount, a percentage, or the smaller of the two`() {
     let rows: [(String, Int64?)] = [
       ("1Ki", 1024), ("7.5%", 750), ("5%:100", 100), ("5%:1Gi", 500), ("100%", 0), ("", nil),
       ("101%", nil), ("-1", nil), ("nan%", nil), ("5%:6%", nil), ("5%:", nil), ("much", nil),
@@ -36,23 +36,23 @@ import Testing
     }
   }
 
-  @Test func `soft thresholds wait, and conditions outlast their cause`() {
+  @Test func `soft thresholds have a grace period, and conditions have a transition period`() {
     let rows: [(second: Int64, available: Int64, graces: [Int], isPressed: Bool)] = [
       (0, 200, [], false), (1, 199, [], true), (5, 220, [], true),
-      // The soft period begins anew.
+      // The soft threshold's grace period starts again.
       (6, 199, [], true), (15, 199, [], true), (16, 199, [20], true),
-      // Both thresholds hold until 20 more are free.
+      // Both thresholds stay crossed until 20 more are available.
       (17, 99, [1, 20], true), (18, 119, [1, 20], true), (19, 120, [20], true),
       (78, 220, [], true), (79, 200, [], false),
     ]
-    var gauge = PressureGauge(settings)
+    var gauge = PressureTracker(settings)
     for row in rows {
-      gauge.take(stocks(row.available), now: Instant(nanoseconds: row.second * 1_000_000_000))
-      #expect(gauge.shortages.map(\.disruption.graceSecondsMax) == row.graces, "\(row)")
+      gauge.update(resources(row.available), now: Instant(nanoseconds: row.second * 1_000_000_000))
+      #expect(gauge.metThresholds.map(\.disruption.graceSecondsMax) == row.graces, "\(row)")
       #expect(gauge.pressures.contains(.memory) == row.isPressed, "\(row)")
     }
-    var uncounted = PressureGauge(settings)
-    uncounted.take(
+    var uncounted = PressureTracker(settings)
+    uncounted.update(
       [.memory: AvailableResource(available: 0, capacity: 0)], now: Instant(nanoseconds: 0))
     #expect(uncounted.pressures.isEmpty)
   }
@@ -65,35 +65,36 @@ import Testing
     ]
   }
 
-  @Test func `pods go by excess, then by priority, then by use`() {
+  @Test func `pods are evicted by exceeded requests, then by priority, then by usage`() {
     let rows: [(uid: String, priority: Int64, request: Int64, use: Int64)] = [
       ("a", -5, 900, 800), ("b", 9, 0, 700), ("c", 0, 500, 600), ("d", 0, 10, 200),
       ("e", 2_000_000_000, 0, 999), ("f", 1, 5, 5),
     ]
     let pods = rows.map { row in
       let spec = spec(priority: row.priority, request: row.request)
-      return Shortage.Candidate(
-        uid: row.uid, rank: PodRank(.init(value: spec)),
-        requests: PodDemands(.init(value: spec)).requests,
-        use: PodUse(total: row.use << 20, containers: ["main": row.use << 20]))
+      return MetThreshold.Candidate(
+        uid: row.uid, rank: EvictionRank(.init(value: spec)),
+        requests: PodRequirements(.init(value: spec)).requests,
+        usage: PodResourceUsage(total: row.use << 20, containers: ["main": row.use << 20]))
     }
-    func shortage(_ signal: PressureSignal) -> Shortage {
-      Shortage(signal: signal, threshold: 100 << 20, available: 5 << 10, disruption: .immediate)
+    func metThreshold(_ signal: PressureSignal) -> MetThreshold {
+      MetThreshold(signal: signal, threshold: 100 << 20, available: 5 << 10, disruption: .immediate)
     }
     for (signal, expected) in [(PressureSignal.memory, "dcbaf"), (.processes, "acdfb")] {
-      var gone: [String] = []
-      while let next = shortage(signal).victim(among: pods.filter { !gone.contains($0.uid) }) {
-        gone.append(next.uid)
+      var evicted: [String] = []
+      while let next = metThreshold(signal).victim(among: pods.filter { !evicted.contains($0.uid) })
+      {
+        evicted.append(next.uid)
       }
-      #expect(gone.joined() == expected)
+      #expect(evicted.joined() == expected)
     }
     let cause = "The node was low on resource: memory. Threshold quantity: 100Mi, available: 5Ki. "
     let use = "Container main was using 200Mi, request is 10Mi, has larger consumption of memory. "
-    #expect(shortage(.memory).failure(of: pods[0]).message == cause)
-    #expect(shortage(.memory).failure(of: pods[3]).message == cause + use)
+    #expect(metThreshold(.memory).failure(of: pods[0]).message == cause)
+    #expect(metThreshold(.memory).failure(of: pods[3]).message == cause + use)
   }
 
-  @Test func `only some pods are still admitted`() {
+  @Test func `a node under pressure rejects new pods, with the kubelet's exceptions`() {
     let tolerant: JSONValue = ["tolerations": [["operator": "Exists"]]]
     let rows: [(JSONValue, Set<Pressure>, String?)] = [
       (spec(), [], nil), (spec(), [.memory], "MemoryPressure"), (spec(request: 1), [.memory], nil),
@@ -102,67 +103,71 @@ import Testing
       (spec(priority: 2_000_000_000), [.disk], nil),
     ]
     for (spec, pressures, named) in rows {
-      let refusal = PodRank(.init(value: spec)).refusal(
-        under: pressures, demands: PodDemands(.init(value: spec)))
-      #expect(refusal?.message == named.map { "The node had condition: [\($0)]. " })
+      let rejection = EvictionRank(.init(value: spec)).rejection(
+        under: pressures, requirements: PodRequirements(.init(value: spec)))
+      #expect(rejection?.message == named.map { "The node had condition: [\($0)]. " })
     }
   }
 
-  @Test func `one pod goes at a time, and a hard shortage hurries it`() throws {
+  @Test func `one pod is evicted at a time, and a hard threshold shortens its grace period`() throws
+  {
     var harness = NodeHarness { $0.agent.eviction = settings }
     harness.start()
-    for uid in ["large", "small"] { harness.want(uid) }
-    func pass(seconds: Int, available: Int64) {
-      let uses = ["large": PodUse(total: 9), "small": PodUse(total: 1)]
+    for uid in ["large", "small"] { harness.putPod(uid) }
+    func advance(seconds: Int, available: Int64) {
+      let usage = ["large": PodResourceUsage(total: 9), "small": PodResourceUsage(total: 1)]
       for _ in 0..<seconds {
-        harness.give(.measured(stocks(available), uses: uses))
-        harness.pass(.seconds(1))
+        harness.send(.resourcesMeasured(resources(available), podUsage: usage))
+        harness.advance(.seconds(1))
       }
     }
-    pass(seconds: 13, available: 150)
+    advance(seconds: 13, available: 150)
     #expect(try harness.condition("MemoryPressure", of: "node")?["status"] == "True")
     #expect(try harness.condition("Ready", of: "pods/large")?["status"] == "False")
-    #expect(harness.orderedGrace("large") == nil)
+    #expect(harness.stopGraceMilliseconds("large") == nil)
     harness.killAgent()
     harness.start()
-    pass(seconds: 1, available: 50)
-    pass(seconds: 9, available: 500)
-    #expect(harness.orderedGrace("large") == 1000 && harness.running("small") == 1)
+    advance(seconds: 1, available: 50)
+    advance(seconds: 9, available: 500)
+    #expect(harness.stopGraceMilliseconds("large") == 1000 && harness.running("small") == 1)
     #expect(try harness.report("large")?["status"]?["reason"] == "Evicted")
-    #expect(harness.notices.map(\.reason) == ["Evicted"])
+    #expect(harness.podEvents.map(\.reason) == ["Evicted"])
   }
 
-  @Test func `a hard shortage does not wait for a pod to leave its Services`() {
+  @Test func `a hard eviction does not wait for connection draining`() {
     var harness = NodeHarness {
       $0.agent.eviction = settings
       $0.agent.eviction.softPeriods = [:]
       $0.agent.eviction.podGraceSecondsMax = 0
     }
     harness.start()
-    harness.want("web")
-    harness.pass(.seconds(2))
+    harness.putPod("web")
+    harness.advance(.seconds(2))
     for (available, grace) in [(150, nil), (50, 1000)] as [(Int64, Int64?)] {
-      harness.give(.measured(stocks(available), uses: ["web": PodUse()]))
-      harness.pass(.seconds(1))
-      #expect(harness.orderedGrace("web") == grace)
+      harness.send(.resourcesMeasured(resources(available), podUsage: ["web": PodResourceUsage()]))
+      harness.advance(.seconds(1))
+      #expect(harness.stopGraceMilliseconds("web") == grace)
     }
   }
 
-  @Test func `a pod that has long been ending is hurried, and no other goes meanwhile`() {
+  @Test func `a slowly terminating pod gets a shorter grace period before any other is evicted`() {
     var harness = NodeHarness(seed: 3) {
       $0.agent.eviction = settings
       $0.runtime.stopMillisecondsMax = 1_000_000_000
     }
     harness.start()
-    for uid in ["large", "small"] { harness.want(uid, grace: 600) }
-    harness.pass(.seconds(2))
-    harness.want("large", grace: 600, metadata: [("deletionTimestamp", "2026-01-01T00:00:00Z")])
-    harness.pass(.seconds(60))
+    for uid in ["large", "small"] { harness.putPod(uid, grace: 600) }
+    harness.advance(.seconds(2))
+    harness.putPod("large", grace: 600, metadata: [("deletionTimestamp", "2026-01-01T00:00:00Z")])
+    harness.advance(.seconds(60))
     for _ in 0..<2 {
       #expect(harness.running("large") == 1)
-      harness.give(.measured(stocks(50), uses: ["large": PodUse(total: 9), "small": PodUse()]))
+      harness.send(
+        .resourcesMeasured(
+          resources(50),
+          podUsage: ["large": PodResourceUsage(total: 9), "small": PodResourceUsage()]))
     }
-    harness.pass(.seconds(5))
+    harness.advance(.seconds(5))
     #expect(["large", "small"].map(harness.running) == [0, 1])
   }
 }

@@ -13,8 +13,8 @@ import Testing
     return RunningContainer(pod: "p", name: name, run: run, runtime: .containers)
   }
 
-  /// Each sample has its second and its containers' seconds of processor time. The node always uses
-  /// two cores.
+  /// Each sample has a time and each container's CPU time, in seconds. The node always uses two
+  /// cores.
   private func usage(_ samples: (Int64, [RunningContainer: Int])...) -> NodeUsage? {
     var meter = UsageMeter()
     for (second, containers) in samples {
@@ -31,7 +31,7 @@ import Testing
 
   private let main = container("main")
 
-  @Test func `is the mean since the newest sample that is five seconds old`() {
+  @Test func `usage is the mean since the newest sample that is at least five seconds old`() {
     #expect(usage((10, [main: 1])) == nil)
     #expect(usage((10, [main: 1]), (10, [main: 2])) == nil)
     let usage = usage((10, [main: 1]), (20, [main: 9]), (26, [main: 9]), (28, [main: 11]))
@@ -40,7 +40,7 @@ import Testing
     #expect(usage?.pods["p"]?.window.lengthText == "8s")
   }
 
-  @Test func `counts a new container from its start, and never below zero`() {
+  @Test func `a new container is measured from its start, and usage is never negative`() {
     func cpu(_ now: [RunningContainer: Int]) -> String? {
       usage((10, [main: 9]), (20, now))?.pods["p"]?.total.cpu.description
     }
@@ -51,7 +51,7 @@ import Testing
     #expect(cpu([:]) == nil)
   }
 
-  @Test func `is read from a hollow pod's annotation`() {
+  @Test func `the usage of a hollow pod is read from its annotation`() {
     let cases: [String: JSONValue] = [
       "cpu=250m,memory=64Mi": ["cpu": "250m", "memory": "64Mi"],
       "memory=1Gi, cpu=2": ["cpu": "2", "memory": "1Gi"],
@@ -60,15 +60,15 @@ import Testing
     for (text, json) in cases { #expect(Usage(annotation: text).json == json, "\(text)") }
   }
 
-  @Test func `is read back as it was written, and damage never traps`() throws {
+  @Test func `usage round-trips through JSON, and corrupt input never causes a crash`() throws {
     let usage = try #require(
       self.usage((10, [main: 1]), (20, [main: 4, Self.container("side"): 1])))
     #expect(NodeUsage(usage.json) == usage)
     var random = PRNG(seed: 1)
-    let splinters = ["", "-", "e28", "Ei", "h", "99999999999999999999", "\"", "=", ","]
+    let fragments = ["", "-", "e28", "Ei", "h", "99999999999999999999", "\"", "=", ","]
     func damaged(_ text: String) -> String {
       var parts = text.map(String.init)
-      parts[random.below(parts.count)] = splinters[random.below(splinters.count)]
+      parts[random.below(parts.count)] = fragments[random.below(fragments.count)]
       return parts.joined()
     }
     for _ in 0..<2000 {

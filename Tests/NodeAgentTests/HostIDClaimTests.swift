@@ -4,16 +4,17 @@ import Testing
 
 @testable import NodeAgent
 
-@Suite struct `Claims to the host's user ids` {
-  @Test func `no two pods share a range, and each gets its own back after a reboot`() throws {
-    let folder = "/tmp/keelson-claims-\(Machine.randomWord())"
-    defer { try? Files.removeTree(folder) }
+@Suite struct `Host user ID allocation` {
+  @Test func `no two pods share a range, and each gets the same range after a reboot`() throws {
+    let directory = "/tmp/keelson-claims-\(Machine.randomWord())"
+    defer { try? Files.removeTree(directory) }
     func reboot() throws {
-      try Files.removeTree(folder + "/run")
-      try Files.makeFolders(folder + "/run")
+      try Files.removeTree(directory + "/run")
+      try Files.makeDirectories(directory + "/run")
     }
     func claim(_ pod: Int) -> HostIDClaim {
-      HostIDClaim(recordPath: "\(folder)/\(pod)", claimsFolder: folder + "/run", ranges: 1..<9)
+      HostIDClaim(
+        recordPath: "\(directory)/\(pod)", claimsDirectory: directory + "/run", ranges: 1..<9)
     }
     func ensureAll() throws -> [Range<UInt32>] { try (1...8).map { try claim($0).ensure() } }
 
@@ -25,7 +26,7 @@ import Testing
     try reboot()
     #expect(try ensureAll() == ranges)
 
-    // The pod that came too late has another's range on record, and must not free it.
+    // The pod that lost the race has recorded another pod's range, and must not free it.
     for _ in 0..<2 {
       #expect(throws: HostFailure.self) { try claim(9).ensure() }
       try claim(9).release()

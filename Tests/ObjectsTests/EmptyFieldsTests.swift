@@ -4,11 +4,12 @@ import Testing
 
 @testable import Objects
 
-/// What Go's encoding/json writes of Kubernetes' types, by their tags.
+/// The expected values are what Go's encoding/json writes for Kubernetes' types, according to their
+/// tags.
 @Suite struct `Empty fields` {
   private func dropped(_ text: String, _ kind: Kind) throws -> JSONValue {
     let object = try #require(try JSONValue(parsing: Bytes(text)).object)
-    return .object(EmptyFields.dropped(from: object, of: kind))
+    return .object(EmptyFields.removed(from: object, of: kind))
   }
 
   @Test(arguments: [
@@ -22,8 +23,8 @@ import Testing
       #"{"metadata":{"annotations":{"a":""}}}"#
     ),
   ])
-  func `what says nothing is dropped`(text: String, left: String) throws {
-    #expect(try dropped(text, .pod) == JSONValue(parsing: Bytes(left)))
+  func `empty fields with omitempty are removed`(text: String, expected: String) throws {
+    #expect(try dropped(text, .pod) == JSONValue(parsing: Bytes(expected)))
   }
 
   @Test(arguments: [
@@ -32,17 +33,18 @@ import Testing
     #"{"spec":{"affinity":{"podAntiAffinity":{}}},"status":{"startTime":"2024-01-02T03:04:05Z"}}"#,
     #"{"zz":{"unknown":[]}}"#,
   ])
-  func `what tells empty from absent stays`(text: String) throws {
+  func `fields that distinguish empty from missing are kept`(text: String) throws {
     #expect(try dropped(text, .pod) == JSONValue(parsing: Bytes(text)))
   }
 
-  @Test func `an empty selector of a network policy selects all`() throws {
+  @Test func `an empty selector of a network policy is kept, because it selects everything`() throws
+  {
     let text = #"{"spec":{"podSelector":{},"ingress":[{"from":[{"namespaceSelector":{}}]}]}}"#
     #expect(try dropped(text, .networkPolicy) == JSONValue(parsing: Bytes(text)))
   }
 
-  @Test func `schemas of custom resources keep the defaults that they give`() throws {
-    let kind = try #require(Kind.kept(plural: "customresourcedefinitions"))
+  @Test func `the schemas of custom resources keep their empty defaults`() throws {
+    let kind = try #require(Kind.stored(plural: "customresourcedefinitions"))
     let schema = { (inner: String) in
       #"{"spec":{"versions":[{"name":"v1","served":false,"storage":true,"schema":"#
         + #"{"openAPIV3Schema":{"type":"object","properties":{"a":"# + inner + "}}}}]}}"

@@ -13,14 +13,14 @@ import Testing
   private func object(_ value: JSONValue) -> JSONObject { value.object ?? JSONObject() }
 
   /// https://kubernetes.io/docs/reference/kubernetes-api/cluster-resources/event-v1/
-  @Test func `an event's fields have other names in their own group`() {
+  @Test func `Event fields are renamed in the events API group`() {
     let core = object([
       "apiVersion": "v1", "kind": "Event", "metadata": ["name": "e"],
       "involvedObject": ["name": "p"], "reason": "R", "message": "m", "source": ["component": "c"],
       "firstTimestamp": "1", "lastTimestamp": "2", "count": 3, "type": "Normal",
       "eventTime": nil, "reportingComponent": "c", "reportingInstance": "i",
     ])
-    let shown = KindVersion.shown(core, as: events)
+    let shown = KindVersion.served(core, as: events)
     #expect(
       shown
         == object([
@@ -31,11 +31,11 @@ import Testing
           "eventTime": nil, "reportingController": "c", "reportingInstance": "i",
         ]))
     #expect(KindVersion.stored(shown, of: .event) == core)
-    #expect(KindVersion.shown(core, as: .event) == core)
+    #expect(KindVersion.served(core, as: .event) == core)
   }
 
   /// https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale-walkthrough/
-  @Test func `an autoscaler of version 1 has its further metrics in annotations`() {
+  @Test func `autoscaling v1 stores the additional metrics in annotations`() {
     let new = object([
       "apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler",
       "metadata": ["name": "h"],
@@ -58,7 +58,7 @@ import Testing
         ],
       ],
     ])
-    let old = KindVersion.shown(new, as: autoscalerV1)
+    let old = KindVersion.served(new, as: autoscalerV1)
     #expect(old["spec"]?["targetCPUUtilizationPercentage"] == 50)
     #expect(old["spec"]?["metrics"] == nil)
     #expect(
@@ -73,7 +73,7 @@ import Testing
     #"{"type":"External","external":{"metric":{"name":"queue"},"target":{"type":"AverageValue","averageValue":"30"}}}"#,
     #"{"type":"Resource","resource":{"name":"memory","target":{"type":"Utilization","averageUtilization":60}}}"#,
   ])
-  func `every metric comes back`(text: String) throws {
+  func `every metric type survives a round trip through autoscaling v1`(text: String) throws {
     let metric = try JSONValue(parsing: Bytes(text))
     let new = object([
       "apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": [:],
@@ -82,12 +82,12 @@ import Testing
         "conditions": [["type": "AbleToScale", "status": "True"]], "desiredReplicas": 2,
       ],
     ])
-    let old = KindVersion.shown(new, as: autoscalerV1)
+    let old = KindVersion.served(new, as: autoscalerV1)
     #expect(old["spec"] == [:])
     #expect(KindVersion.stored(old, of: .horizontalPodAutoscaler) == new)
   }
 
-  @Test func `nonsense in annotations is no metric`() {
+  @Test func `invalid annotations are not converted to metrics`() {
     let old = object([
       "apiVersion": "autoscaling/v1", "kind": "HorizontalPodAutoscaler",
       "metadata": [

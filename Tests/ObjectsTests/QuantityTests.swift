@@ -5,7 +5,8 @@ import Testing
 @testable import Objects
 
 @Suite struct `Quantities` {
-  /// What Kubernetes 1.33 stored for each; the last ones are resource.Quantity's documented rules.
+  /// The values that Kubernetes 1.33 stored; the last ones follow resource.Quantity's documented
+  /// rules.
   @Test(arguments: [
     ("1000m", "1"), ("1024Mi", "1Gi"), ("0.5", "500m"), ("1.5Gi", "1536Mi"), ("100000000", "100M"),
     ("1e3", "1e3"), ("0", "0"), ("-0", "0"), ("0Gi", "0"), ("1Ki", "1Ki"), ("1.5Ki", "1536"),
@@ -17,7 +18,7 @@ import Testing
     ("99999999999999999999Ki", "9223372036854775807"), ("1e+3", "1e3"), ("000012", "12"),
     ("1e-99", "1e-9"),
   ])
-  func `the canonical form`(text: String, canonical: String) {
+  func `a quantity is printed in canonical form`(text: String, canonical: String) {
     #expect(Quantity(text)?.description == canonical)
   }
 
@@ -26,11 +27,11 @@ import Testing
     ".5i", "1i", "-3.01i", "-3.01e-", "1e", "1e1.5", "1KI", "1K", "--1", "+-1", "1e99",
     "999999999999999999999999999999999999999999",
   ])
-  func `a text that is none`(text: String) {
+  func `an invalid quantity is rejected`(text: String) {
     #expect(Quantity(text) == nil)
   }
 
-  @Test func `whole and milli values round away from zero`() {
+  @Test func `unit and milli values round away from zero`() {
     #expect(Quantity("1.0001")?.value == 2)
     #expect(Quantity("1.0001")?.milliValue == 1001)
     #expect(Quantity("-1.0001")?.value == -2)
@@ -43,7 +44,7 @@ import Testing
     #expect(Quantity("1.5")?.roundedToMilli.description == "1500m")
   }
 
-  @Test func `sums keep the left format and tell when they do not fit`() throws {
+  @Test func `sums keep the left operand's format, and return nil on overflow`() throws {
     let gibibyte = try #require(Quantity("1Gi"))
     #expect(gibibyte.adding(gibibyte)?.description == "2Gi")
     #expect(Quantity.zero.adding(gibibyte)?.description == "1Gi")
@@ -55,7 +56,7 @@ import Testing
     #expect(Quantity("1025Mi").map { $0 > gibibyte } == true)
   }
 
-  @Test func `read from JSON`() {
+  @Test func `a quantity is parsed from a JSON string or number`() {
     #expect(Quantity(json: 2)?.description == "2")
     #expect(Quantity(json: .string("2k"))?.description == "2k")
     #expect(Quantity(json: .bool(true)) == nil)
@@ -63,8 +64,8 @@ import Testing
     #expect(Quantity(json: nil) == nil)
   }
 
-  /// Random texts against integer arithmetic on the same digits.
-  @Test func `decimal values against whole numbers`() throws {
+  /// Compares random input with integer arithmetic on the same digits.
+  @Test func `decimal quantities match integer arithmetic`() throws {
     var random = PRNG(seed: 7)
     let suffixes = ["n": -9, "u": -6, "m": -3, "": 0, "k": 3, "M": 6, "G": 9]
     for _ in 0..<2_000 {
@@ -77,7 +78,7 @@ import Testing
       }
       let name = suffixes.keys.sorted()[random.below(suffixes.count)]
       let power = try #require(suffixes[name]) - fractionDigits
-      // In units of 10^-15, where every one of these is whole.
+      // In units of 10^-15, in which all of these values are integers.
       var scaled = mantissa
       for _ in 0..<(15 + power) { scaled *= 10 }
       let nanos = (scaled + 999_999) / 1_000_000
@@ -90,7 +91,7 @@ import Testing
     }
   }
 
-  @Test func `random texts never trap, and print as themselves again`() {
+  @Test func `random input never traps, and valid quantities survive a round trip`() {
     var random = PRNG(seed: 11)
     let alphabet = Array("0123456789.+-eEinumkKMGTP ")
     var read = 0
@@ -104,23 +105,25 @@ import Testing
   }
 }
 
-@Suite struct `Numbers or texts` {
+@Suite struct `IntOrString` {
   /// intstr.GetScaledValueFromIntOrPercent, and the examples of maxSurge and maxUnavailable.
   @Test(arguments: [
     ("25%", 10, 3, 2), ("25%", 4, 1, 1), ("25%", 1, 1, 0), ("0%", 9, 0, 0), ("100%", 7, 7, 7),
     ("150%", 3, 5, 4), ("30%", 10, 3, 3), ("1%", 1000, 10, 10), ("-10%", 15, -1, -2),
   ])
-  func `a percentage`(text: String, total: Int64, up: Int64, down: Int64) {
+  func `a percentage is scaled and rounded up or down`(
+    text: String, total: Int64, up: Int64, down: Int64
+  ) {
     #expect(IntOrString.string(text).scaled(of: total, rounding: .up) == up)
     #expect(IntOrString.string(text).scaled(of: total, rounding: .down) == down)
   }
 
   @Test(arguments: ["", "%", "a%", "25", "2.5%", "9223372036854775807%", "http"])
-  func `a text that is none`(text: String) {
+  func `an invalid percentage is not scaled`(text: String) {
     #expect(IntOrString.string(text).scaled(of: 3, rounding: .up) == nil)
   }
 
-  @Test func `read from JSON and written again`() {
+  @Test func `a value is parsed from JSON and encoded again`() {
     #expect(IntOrString(json: 5) == .int(5))
     #expect(IntOrString(json: "http") == .string("http"))
     #expect(IntOrString(json: 2_147_483_648) == nil)

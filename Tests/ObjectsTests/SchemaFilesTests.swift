@@ -12,12 +12,12 @@ import Testing
   }
 
   @Test func `every stored kind has a type`() {
-    for resource in ResourceTable.kubernetes.resources where resource.isKept {
+    for resource in ResourceTable.kubernetes.resources where resource.isStored {
       #expect(schema.type(of: resource.kind) != nil, "\(resource.kind)")
     }
   }
 
-  @Test func `each description is the only one of an existing type or field`() {
+  @Test func `each description belongs to an existing type or field and is unique`() {
     var undescribed: Set = ["*"]
     for type in schema.types {
       undescribed.insert(type.name)

@@ -2,7 +2,7 @@ import Base
 import Raft
 import Testing
 
-@Suite struct `Peer messages as bytes` {
+@Suite struct `Encoding of peer messages` {
   static let configuration = ClusterConfiguration(voters: [1, 2], outgoing: [2, 3], learners: [9])
 
   static let bodies: [Message.Body] = [
@@ -33,14 +33,14 @@ import Testing
   }
 
   @Test(arguments: bodies)
-  func `every kind comes back as it was`(body: Message.Body) throws {
+  func `every kind of message round-trips`(body: Message.Body) throws {
     #expect(
       try MessageCodec.decode(Self.encode(body))
         == Message(from: 0xAB, to: 0xCD, term: 5, body: body))
   }
 
-  /// The layout as the codec's comment states it, written out by hand.
-  @Test func `a heartbeat's bytes are as documented`() {
+  /// The expected bytes are written by hand from the layout in the codec's comment.
+  @Test func `a heartbeat is encoded as documented`() {
     #expect(
       Self.encode(.heartbeat(commit: 3, read: 300)).array == [
         1, 9, 0xAB, 0, 0, 0, 0, 0, 0, 0, 0xCD, 0, 0, 0, 0, 0, 0, 0, 5, 3, 0xAC, 0x02,
@@ -48,7 +48,7 @@ import Testing
   }
 
   @Test(arguments: bodies)
-  func `every shortened message is refused`(body: Message.Body) {
+  func `every truncated message is rejected`(body: Message.Body) {
     let bytes = Self.encode(body)
     for length in 0..<bytes.count {
       #expect(throws: MessageCodecError.self) { try MessageCodec.decode(bytes.prefix(length)) }
@@ -58,7 +58,7 @@ import Testing
     }
   }
 
-  @Test func `numbers that could overflow are refused`() {
+  @Test func `numbers that could overflow are rejected`() {
     var buffer = ByteBuffer()
     MessageCodec.encode(
       Message(from: 1, to: 2, term: 5, body: .commit(LogIndex(1 << 62))), into: &buffer)
@@ -67,13 +67,14 @@ import Testing
     }
   }
 
-  /// Whatever comes, decoding answers or throws, and what it answers does not trap a node.
+  /// For any input, decoding returns a message or throws, and a decoded message does not trap a
+  /// node.
   @Test(arguments: UInt64(1)...50)
   func `mutated messages trap neither the decoder nor a node`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     var cluster = TestCluster(voters: [1, 2, 3], seed: seed)
     if random.chance(Ratio(1, in: 2)) { cluster.elect(1) }
-    var taken = 0
+    var decodedCount = 0
     for _ in 0..<400 {
       var bytes = Self.encode(Self.bodies[random.below(Self.bodies.count)]).array
       for _ in 0..<random.below(4) {
@@ -81,8 +82,8 @@ import Testing
       }
       let message: Message
       do { message = try MessageCodec.decode(Bytes(bytes)) } catch { continue }
-      taken += 1
-      // Terms that leap would leave the node deaf for the rest.
+      decodedCount += 1
+      // After a large jump in the term, the node would ignore all remaining messages.
       let term = Term(min(message.term.value, cluster[1].node.term.value + 1))
       let to: NodeID = 1
       let from: NodeID = message.from.value % 2 == 0 ? 2 : 3
@@ -92,10 +93,10 @@ import Testing
       if random.chance(Ratio(1, in: 8)) { cluster.completeStore(1) }
       if random.chance(Ratio(1, in: 8)) { cluster.tick(1) }
     }
-    #expect(taken > 100)
+    #expect(decodedCount > 100)
   }
 
-  @Test func `configurations come back, and anything else is refused`() {
+  @Test func `a configuration round-trips, and invalid bytes are rejected`() {
     let bytes = Self.configuration.encoded()
     #expect(ClusterConfiguration(decoding: bytes) == Self.configuration)
     #expect(ClusterConfiguration(decoding: Bytes([2, 0, 0, 0])) == nil)

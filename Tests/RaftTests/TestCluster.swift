@@ -1,31 +1,31 @@
 public import Base
 public import Raft
 
-/// Nodes in memory, each with a disk whose stores complete when the test says so, and the messages
-/// between them, which move when the test says so.
+/// An in-memory cluster in which the test controls when disk writes complete and when messages are
+/// delivered.
 struct TestCluster {
   struct Member {
     var node: RaftNode
-    /// What a restart finds.
+    /// The durable state that a restart recovers.
     var disk: RecoveredState
-    /// Stores asked for and not yet durable, in order.
-    var stores: [StoreRequest] = []
-    /// Messages that wait for a store.
-    var held: [(behind: StoreSequence, message: Message)] = []
+    /// The disk writes that are requested but not yet durable, in order.
+    var stores: [PersistRequest] = []
+    /// Messages that wait for a disk write to complete.
+    var held: [(behind: PersistSequence, message: Message)] = []
     var isUp = true
     var starts: UInt64 = 0
-    /// The entries told committed, by index; what the state machine would have applied.
+    /// The entries reported as committed, by index, which a state machine would have applied.
     var applied: [LogIndex: Entry] = [:]
-    var answers: [ReadContext: LogIndex?] = [:]
+    var readResults: [ReadContext: LogIndex?] = [:]
     var effects: [RaftEffect] = []
   }
 
   var members: [NodeID: Member] = [:]
   let ids: [NodeID]
-  /// In order of sending.
+  /// The messages in flight, in the order in which they were sent.
   var network: [Message] = []
   var settings: (NodeID) -> RaftConfiguration
-  /// Called with each effect as it is carried out.
+  /// Called for each effect when it is applied.
   var observe: (NodeID, RaftEffect) -> Void = { _, _ in }
 
   init(
@@ -39,7 +39,7 @@ struct TestCluster {
       RaftConfiguration(
         id: id, electionTicks: electionTicks, seed: seed &* 1_000_003 &+ id.value,
         appendBytesMax: appendBytesMax, inflightBytesMax: inflightBytesMax,
-        logTailBytesMax: logTailBytesMax, logLackedBytesMax: logLackedBytesMax)
+        logTailBytesMax: logTailBytesMax, logCatchUpBytesMax: logLackedBytesMax)
     }
     ids = (voters + learners + spare).map { NodeID($0) }.sorted()
     for id in ids {
@@ -62,14 +62,14 @@ struct TestCluster {
     set { members[NodeID(id)] = newValue }
   }
 
-  // MARK: - Moving things
+  // MARK: - Driving the cluster
 
   @discardableResult
   mutating func step(_ id: UInt64, _ event: RaftEvent) -> [RaftEffect] {
     guard self[id].isUp else { return [] }
     var effects: [RaftEffect] = []
     self[id].node.step(event, into: &effects)
-    carryOut(effects, at: id)
+    apply(effects, at: id)
     return effects
   }
 
@@ -77,7 +77,7 @@ struct TestCluster {
   mutating func propose(_ id: UInt64, _ payload: Bytes) throws(ProposalError) -> [RaftEffect] {
     var effects: [RaftEffect] = []
     _ = try self[id].node.propose(payload, into: &effects)
-    carryOut(effects, at: id)
+    apply(effects, at: id)
     return effects
   }
 
@@ -87,19 +87,19 @@ struct TestCluster {
   ) throws(ProposalError) -> [RaftEffect] {
     var effects: [RaftEffect] = []
     _ = try self[id].node.proposeConfiguration(target, into: &effects)
-    carryOut(effects, at: id)
+    apply(effects, at: id)
     return effects
   }
 
-  private mutating func carryOut(_ effects: [RaftEffect], at id: UInt64) {
+  private mutating func apply(_ effects: [RaftEffect], at id: UInt64) {
     self[id].effects += effects
     for effect in effects {
       switch effect {
-      case .store(let request):
+      case .persist(let request):
         self[id].stores.append(request)
       case .send(let message):
         network.append(message)
-      case .sendWhenStored(let message):
+      case .sendAfterPersist(let message):
         if let last = self[id].stores.last {
           self[id].held.append((last.sequence, message))
         } else {
@@ -115,9 +115,9 @@ struct TestCluster {
           }
         }
       case .readReady(let context, let index):
-        self[id].answers[context] = .some(index)
+        self[id].readResults[context] = .some(index)
       case .readFailed(let context):
-        self[id].answers[context] = .some(nil)
+        self[id].readResults[context] = .some(nil)
       case .roleChanged, .sendSnapshot, .installSnapshot:
         break
       }
@@ -125,7 +125,7 @@ struct TestCluster {
     }
   }
 
-  /// Makes the oldest store of a node durable.
+  /// Makes a node's oldest pending disk write durable.
   mutating func completeStore(_ id: UInt64) {
     guard !self[id].stores.isEmpty else { return }
     let request = self[id].stores.removeFirst()
@@ -133,16 +133,16 @@ struct TestCluster {
     let ready = self[id].held.filter { $0.behind <= request.sequence }
     self[id].held.removeAll { $0.behind <= request.sequence }
     network += ready.map(\.message)
-    step(id, .stored(request.sequence))
+    step(id, .persisted(request.sequence))
   }
 
-  /// Delivers the message at a position of the network.
+  /// Delivers the in-flight message at `position`.
   mutating func deliver(at position: Int) {
     let message = network.remove(at: position)
     step(message.to.value, .received(message))
   }
 
-  /// Stops a node; what was not durable is gone, and so are its connections' messages.
+  /// Stops a node. Its state that is not durable and its unsent messages are lost.
   mutating func crash(_ id: UInt64) {
     self[id].isUp = false
     self[id].stores = []
@@ -156,18 +156,18 @@ struct TestCluster {
     configuration.seed = configuration.seed &+ self[id].starts &* 7_919
     self[id].node = RaftNode(configuration: configuration, recovered: self[id].disk)
     self[id].applied = [:]
-    self[id].answers = [:]
+    self[id].readResults = [:]
     self[id].isUp = true
   }
 
-  /// Completes stores and delivers messages, first come first served, until nothing moves.
-  /// `isCut` says which messages are lost.
-  mutating func settle(isCut: (Message) -> Bool = { _ in false }) {
+  /// Completes disk writes and delivers messages in order until the cluster is idle. `isDropped`
+  /// selects the messages that are lost.
+  mutating func runUntilIdle(isDropped: (Message) -> Bool = { _ in false }) {
     for _ in 0..<100_000 {
       if let id = ids.first(where: { !self[$0.value].stores.isEmpty && self[$0.value].isUp }) {
         completeStore(id.value)
       } else if let message = network.first {
-        if isCut(message) { network.removeFirst() } else { deliver(at: 0) }
+        if isDropped(message) { network.removeFirst() } else { deliver(at: 0) }
       } else {
         return
       }
@@ -175,7 +175,7 @@ struct TestCluster {
     preconditionFailure("the cluster never settles")
   }
 
-  /// Gives a node a past: its term, its vote and the terms of its entries from index 1 on.
+  /// Sets a node's durable state: its term, its vote and the terms of its entries from index 1.
   mutating func load(
     _ id: UInt64, term: UInt64, vote: UInt64? = nil, logTerms: [UInt64] = []
   ) {
@@ -188,7 +188,8 @@ struct TestCluster {
     restart(id)
   }
 
-  /// A message from outside, and what left the node because of it, once everything is stored.
+  /// Delivers a message to a node, completes its disk writes, and returns the messages that it
+  /// sent.
   mutating func receive(
     _ id: UInt64, from: UInt64, term: UInt64, _ body: Message.Body
   ) -> [Message] {
@@ -204,15 +205,15 @@ struct TestCluster {
   }
 
   /// Makes `id` the leader and commits its first entry.
-  mutating func elect(_ id: UInt64, isCut: (Message) -> Bool = { _ in false }) {
+  mutating func elect(_ id: UInt64, isDropped: (Message) -> Bool = { _ in false }) {
     step(id, .campaign)
-    settle(isCut: isCut)
+    runUntilIdle(isDropped: isDropped)
   }
 }
 
 extension RecoveredState {
-  /// What the disk holds after a store.
-  mutating func write(_ request: StoreRequest) {
+  /// Applies a disk write to the durable state.
+  mutating func write(_ request: PersistRequest) {
     if let hardState = request.hardState { self.hardState = hardState }
     guard let first = request.entries.first else { return }
     if let held = entries.first, first.index < held.index {
@@ -220,7 +221,7 @@ extension RecoveredState {
     } else if let position = entries.firstIndex(where: { $0.index == first.index }) {
       entries.removeSubrange(position...)
     } else if let last = entries.last, last.index.next < first.index {
-      // Behind a snapshot that was installed: what came before it is covered by it.
+      // The entries follow an installed snapshot, which covers all earlier entries.
       entries = []
     }
     entries += request.entries.filter { $0.index > snapshot.last.index }

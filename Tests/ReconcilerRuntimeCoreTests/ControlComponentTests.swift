@@ -6,35 +6,35 @@ import ReconcilerRuntimeCore
 import Testing
 
 @Suite struct `A component` {
-  @Test func `lists, leads, plans and commits`() {
-    let stage = Stage()
-    stage.want(3)
+  @Test func `a component lists objects, becomes the leader, plans and commits`() {
+    let stage = ComponentHarness()
+    stage.setDesiredCount(3)
     let process = stage.start()
     stage.settle()
     #expect(stage.pods().count == 3)
     #expect(process.component.status.isReady)
     let status = process.component.status.reconcilers[0]
-    #expect(status.isLeading && status.isActing)
-    #expect(status.tally.commits == 3)
-    stage.want(1)
+    #expect(status.isLeading && status.isActive)
+    #expect(status.counters.commits == 3)
+    stage.setDesiredCount(1)
     stage.settle()
     #expect(stage.pods().count == 1)
-    #expect(stage.podsMade == 3)
+    #expect(stage.createdPodCount == 3)
   }
 
-  @Test func `reads nothing while nothing changes`() {
-    let stage = Stage()
-    stage.want(3)
+  @Test func `a component reads nothing while nothing changes`() {
+    let stage = ComponentHarness()
+    stage.setDesiredCount(3)
     _ = stage.start()
     _ = stage.start()
-    stage.pass(.seconds(5))
+    stage.advance(.seconds(5))
     let (ranges, revision) = (stage.store.ranges, stage.store.revision)
-    stage.pass(.seconds(3600))
+    stage.advance(.seconds(3600))
     #expect(stage.store.ranges == ranges)
     #expect(stage.store.revision == revision)
   }
 
-  @Test func `a tick that comes early is asked for again`() {
+  @Test func `a component requests the tick again if it fires early`() {
     var component = ControlComponent(
       ControlComponent.Configuration(identity: "p", reconcilers: [], entropy: 1))
     var effects: [ControlComponent.Effect] = []
@@ -49,13 +49,13 @@ import Testing
     }
     effects = []
     component.step(
-      [.store(.answered(list, .refused(.permissionDenied)))], at: moment(0), into: &effects)
+      [.store(.completed(list, .rejected(.permissionDenied)))], at: moment(0), into: &effects)
     guard case .wake(let due)? = effects.last else { return #expect(Bool(false), "a wake") }
     effects = []
     component.step([.tick], at: moment(1), into: &effects)
     #expect(effects == [.wake(at: due)])
     effects = []
-    // Nothing else is news before that.
+    // A step without events does not request the tick again.
     component.step([], at: moment(2), into: &effects)
     #expect(effects == [])
   }

@@ -8,9 +8,9 @@ import Reconcilers
 import Registry
 import Testing
 
-/// The controller manager's reconcilers, on kinds that are defined while they run.
+/// Tests the controller manager's reconcilers with kinds that are defined while they run.
 @Suite struct `A component and custom kinds` {
-  private let stage = Stage()
+  private let stage = ComponentHarness()
   private let process: Process
 
   init() {
@@ -33,7 +33,7 @@ import Testing
     }
   }
 
-  /// Deletes as an API server does.
+  /// Deletes an object as an API server does.
   private func delete(_ path: String) throws {
     let key = Bytes("/registry/\(path)")
     let object = try StoredObject(decoding: #require(stage.store.keys(under: key).first))
@@ -46,7 +46,7 @@ import Testing
     }
   }
 
-  /// Stores a definition as the last release did, without any conditions.
+  /// Stores a definition as the previous release did, without any conditions.
   private func define(_ plural: String, _ kind: String = "Widget", group: String = "e.example") {
     let names: JSONValue = [
       "plural": .string(plural), "singular": .string(String(plural.dropLast())),
@@ -71,7 +71,7 @@ import Testing
     return conditions?.contains { $0["type"] == "Established" && $0["status"] == "True" } == true
   }
 
-  /// Stores a Widget, or a ConfigMap where `path` names one. Its uid is its name.
+  /// Stores a Widget, or a ConfigMap if `path` refers to one. Its UID equals its name.
   private func object(_ path: String, owner: (String, String)? = nil, finalizers: JSONValue = []) {
     let parts = path.split(separator: "/").map(String.init)
     let name = JSONValue.string(parts[parts.count - 1])
@@ -94,7 +94,9 @@ import Testing
       ])
   }
 
-  @Test func `establishes the older of two rivals, and the other when that one goes`() throws {
+  @Test func `the older of two conflicting definitions is established; the other replaces it`()
+    throws
+  {
     define("widgets")
     define("gadgets")
     stage.settle()
@@ -103,77 +105,82 @@ import Testing
     #expect(service?["spec"]?["groupPriorityMinimum"] == 1000)
     #expect(service?["status"]?["conditions"]?[0]?["reason"] == "Local")
     try delete("customresourcedefinitions/widgets.e.example")
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(isEstablished("gadgets.e.example"))
     try delete("customresourcedefinitions/gadgets.e.example")
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(get("apiservices/v1.e.example") == nil)
   }
 
-  @Test func `leaves a definition alone whose group could name another kind's keys`() throws {
+  @Test func `a definition is ignored if its group could collide with another kind's keys`() throws
+  {
     define("default", group: "configmaps")
     object("configmaps/default/kept")
     stage.settle()
     #expect(!isEstablished("default.configmaps"))
     try delete("customresourcedefinitions/default.configmaps")
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(get("customresourcedefinitions/default.configmaps") == nil)
     #expect(get("configmaps/default/kept") != nil)
   }
 
-  @Test func `collects garbage from custom owners to built-in dependents, and back`() throws {
+  @Test func `garbage collection follows owner references between custom and built-in kinds`()
+    throws
+  {
     define("widgets")
     object("e.example/widgets/default/top")
     object("configmaps/default/middle", owner: ("Widget", "top"))
     object("e.example/widgets/default/bottom", owner: ("ConfigMap", "middle"))
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(get("configmaps/default/middle") != nil)
     try delete("e.example/widgets/default/top")
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(get("configmaps/default/middle") == nil)
     #expect(get("e.example/widgets/default/bottom") == nil)
   }
 
-  @Test func `empties a deleted definition, and waits for finalizers and dependents`() throws {
+  @Test func `deleting a definition deletes its objects and waits for finalizers and dependents`()
+    throws
+  {
     define("widgets")
     object("e.example/widgets/default/plain")
     object("e.example/widgets/default/held", finalizers: ["a.b/c"])
     object("configmaps/default/owned", owner: ("Widget", "held"))
     stage.settle()
     try delete("customresourcedefinitions/widgets.e.example")
-    stage.pass(.seconds(10))
+    stage.advance(.seconds(10))
     #expect(get("e.example/widgets/default/plain") == nil)
     #expect(get("e.example/widgets/default/held")?["metadata"]?["deletionTimestamp"] != nil)
     #expect(get("customresourcedefinitions/widgets.e.example") != nil)
     stage.store.delete(try #require(StoreKey("/registry/e.example/widgets/default/held")))
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(get("customresourcedefinitions/widgets.e.example") == nil)
     #expect(get("configmaps/default/owned") == nil)
   }
 
-  @Test func `ends no namespace before a new group's objects are listed`() throws {
+  @Test func `a namespace is not finalized before the objects of a new group are listed`() throws {
     put(
       "namespaces/a",
       [
         "apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a", "uid": "a"],
         "spec": ["finalizers": ["kubernetes"]],
       ])
-    process.carriage = { call in
-      guard case .range(let request) = call else { return .prompt }
-      return request.key == "/registry/e.example/" ? .held : .prompt
+    process.delivery = { call in
+      guard case .range(let request) = call else { return .immediate }
+      return request.key == "/registry/e.example/" ? .held : .immediate
     }
     define("widgets")
     object("e.example/widgets/a/w")
     try delete("namespaces/a")
-    stage.pass(.seconds(1))
-    #expect(get("namespaces/a") != nil && process.late.count == 1)
-    process.carriage = { _ in .prompt }
+    stage.advance(.seconds(1))
+    #expect(get("namespaces/a") != nil && process.heldCalls.count == 1)
+    process.delivery = { _ in .immediate }
     process.release()
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(get("e.example/widgets/a/w") == nil && get("namespaces/a") == nil)
   }
 
-  @Test func `counts custom objects for quotas`() throws {
+  @Test func `custom objects count toward quotas`() throws {
     define("widgets")
     object("e.example/widgets/default/one")
     stage.settle()
@@ -184,14 +191,14 @@ import Testing
         "metadata": ["name": "q", "namespace": "default", "uid": "q"],
         "spec": ["hard": ["count/widgets.e.example": "5"]],
       ])
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(get("resourcequotas/default/q")?["status"]?["used"] == ["count/widgets.e.example": "1"])
     try delete("e.example/widgets/default/one")
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(get("resourcequotas/default/q")?["status"]?["used"] == ["count/widgets.e.example": "0"])
   }
 
-  @Test func `keeps no watch of a group that is gone, and follows the next one`() throws {
+  @Test func `the watch of a deleted group is canceled, and a new group is watched`() throws {
     let before = process.watchCount
     for group in ["a.example", "b.example", "a.example"] {
       define("widgets", group: group)
@@ -199,7 +206,7 @@ import Testing
       stage.settle()
       #expect(process.watchCount == before + 1)
       try delete("customresourcedefinitions/widgets.\(group)")
-      stage.pass(.seconds(1))
+      stage.advance(.seconds(1))
       #expect(get("\(group)/widgets/default/w") == nil && process.watchCount == before)
     }
   }

@@ -22,8 +22,8 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
   try StoredObject(decoding: value(number, mod: mod))
 }
 
-@Suite struct `What a list tells of a view` {
-  @Test func `is the new, the changed and the gone`() throws {
+@Suite struct `Comparing a list with the cache` {
+  @Test func `the changes are the added, modified and deleted keys`() throws {
     let known = try [object(1, mod: 3), object(2, mod: 4), object(4, mod: 5), object(6, mod: 6)]
     let found = [value(0, mod: 9), value(2, mod: 4), value(4, mod: 8), value(5, mod: 7)]
     let changes = Informer.changes(found, against: known[...])
@@ -37,8 +37,8 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
       ])
   }
 
-  /// Against the naive comparison, on seeded tables.
-  @Test func `is the same as by comparing each key, seeded`() throws {
+  /// Compares with a naive implementation, on seeded random tables.
+  @Test func `the changes equal those of a key-by-key comparison`() throws {
     for seed in 0..<200 {
       var random = PRNG(seed: UInt64(seed))
       var known: [Int: Int64] = [:]
@@ -60,7 +60,7 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
 }
 
 @Suite struct `Decoding the store's keys` {
-  @Test func `objects, reports and bare keys`() throws {
+  @Test func `objects, reports and keys without content are decoded`() throws {
     let pod = try StoredObject(
       decoding: KeyValue(
         key: "/registry/pods/default/web", createRevision: 4, modRevision: 9,
@@ -69,7 +69,7 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
     #expect(pod.key == .object(ObjectKey(.pod, namespace: "default", name: "web")))
     #expect(pod.meta.uid == "u1")
     #expect(pod.createRevision == 4 && pod.modRevision == 9 && pod.lease == 3)
-    // These count by their keys, whatever their values are.
+    // Only the keys of these entries matter, not their values.
     for bare in [
       "/nodes/n1/heartbeat", "/election/scheduler/00000000000000ff",
       "/nodes/n1/grants/registry/secrets/ns/db",
@@ -82,7 +82,7 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
       try StoredObject(decoding: KeyValue(key: "/nodes/n1/desired/pods/u1")).json.isEmpty)
   }
 
-  @Test func `what is no object is told by its reason`() {
+  @Test func `an undecodable value reports its reason`() {
     func reason(_ key: Bytes, _ value: Bytes) -> UndecodableObject? {
       do throws(UndecodableObject) {
         _ = try StoredObject(decoding: KeyValue(key: key, value: value))
@@ -106,9 +106,9 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
       reason("/registry/pods/default/web", "") == .notJSON(.unexpectedEnd, line: 1, column: 1))
   }
 
-  /// A peer's bytes, cut and flipped: an object or an error, never a trap, and the same whether the
-  /// text is read at once or at the first look.
-  @Test func `mutated values, seeded`() {
+  /// Truncated and corrupted bytes must give an object or an error, never a crash, and the same
+  /// result with eager and lazy decoding.
+  @Test func `mutated values never crash the decoder`() {
     let text = Bytes(
       """
       {"apiVersion":"v1","kind":"Pod","metadata":{"name":"web","namespace":"default","uid":"u",\
@@ -118,28 +118,29 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
       "c","resources":{"requests":{"cpu":"100m","memory":"1Gi"}},"ports":[{"hostPort":80}]}]},\
       "status":{"phase":"Failed","conditions":[{"type":"Ready","status":"True"}]}}
       """)
-    let subtrees = Guarded(SharedSubtrees.ofObjects)
+    let subtrees = Guarded(SharedSubtrees.forAPIObjects)
     var random = PRNG(seed: 11)
     var decoded = 0
     for _ in 0..<3000 {
       var bytes = text.array
       for _ in 0..<(1 + random.below(3)) {
-        let place = random.below(bytes.count)
+        let position = random.below(bytes.count)
         switch random.below(3) {
-        case 0: bytes[place] = UInt8(random.below(UInt64(256)))
-        case 1: bytes.remove(at: place)
-        default: bytes.insert(bytes[random.below(bytes.count)], at: place)
+        case 0: bytes[position] = UInt8(random.below(UInt64(256)))
+        case 1: bytes.remove(at: position)
+        default: bytes.insert(bytes[random.below(bytes.count)], at: position)
         }
       }
       let key: Bytes = random.below(2) == 0 ? "/registry/pods/default/web" : "/nodes/n1/actual/node"
       let value = KeyValue(key: key, modRevision: 3, value: Bytes(bytes))
       let object = Result { () throws(UndecodableObject) in try StoredObject(decoding: value) }
       let listed = Result { () throws(UndecodableObject) in
-        try StoredObject.listed(value, sharing: subtrees)
+        try StoredObject.decodingLazily(value, sharing: subtrees)
       }
       switch (object, listed) {
       case (.success(let object), .success(let listed)):
-        #expect(listed.ties == object.ties && haveSameFields(listed.meta, object.meta))
+        #expect(
+          listed.indexFields == object.indexFields && haveSameFields(listed.meta, object.meta))
         #expect(listed == object && haveSameFields(listed.pod, object.pod))
         #expect(haveSameFields(listed.node, object.node))
         decoded += 1

@@ -7,23 +7,23 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `The roles that every cluster begins with` {
+@Suite struct `Default RBAC roles` {
   private func role(_ world: World, _ name: String) throws -> StoredObject {
-    try #require(world.truth[ObjectKey(.clusterRole, name: name)])
+    try #require(world.store[ObjectKey(.clusterRole, name: name)])
   }
 
   private func world(_ more: [any Reconciler] = []) -> World {
     var world = World(
       [NamespaceReconciler(kinds: [.namespace]), BootstrapPolicyReconciler()] + more)
-    world.settle()
+    world.runUntilIdle()
     return world
   }
 
-  @Test func `are made once, marked as the defaults`() throws {
+  @Test func `the roles are created once and marked as defaults`() throws {
     let world = world()
-    #expect(world.truth.objects(.clusterRole).count == 68)
-    #expect(world.truth.objects(.clusterRoleBinding).count == 48)
-    #expect(world.truth.objects(.role).count == 7 && world.truth.objects(.roleBinding).count == 7)
+    #expect(world.store.objects(.clusterRole).count == 68)
+    #expect(world.store.objects(.clusterRoleBinding).count == 48)
+    #expect(world.store.objects(.role).count == 7 && world.store.objects(.roleBinding).count == 7)
     #expect(world.rejections.isEmpty)
     let admin = try role(world, "cluster-admin")
     #expect(
@@ -34,7 +34,7 @@ import Testing
     #expect(admin.meta.labels == ["kubernetes.io/bootstrapping": "rbac-defaults"])
     #expect(admin.meta.annotations == ["rbac.authorization.kubernetes.io/autoupdate": "true"])
     let binding = try #require(
-      world.truth[ObjectKey(.clusterRoleBinding, name: "system:public-info-viewer")])
+      world.store[ObjectKey(.clusterRoleBinding, name: "system:public-info-viewer")])
     #expect(
       binding.json["subjects"] == [
         [
@@ -45,7 +45,7 @@ import Testing
           "name": "system:unauthenticated",
         ],
       ])
-    // Kubernetes 1.33's `kubectl get clusterrole system:kube-scheduler -o yaml`, one rule of it.
+    // One rule from `kubectl get clusterrole system:kube-scheduler -o yaml` of Kubernetes 1.33.
     let scheduler = try role(world, "system:kube-scheduler")
     #expect(
       scheduler.json["rules"]?.array?.contains([
@@ -55,13 +55,14 @@ import Testing
   }
 
   @Test(arguments: ["clusterroles", "roles", "clusterrolebindings", "rolebindings"])
-  func `are those of a fresh Kubernetes`(_ file: String) throws {
+  func `the roles match those of a new Kubernetes cluster`(_ file: String) throws {
     let policy = BootstrapPolicy.kubernetes
     let own = (policy.roles + policy.bindings).filter { $0.key.kind.plural == file }
-    let wanted = try FreshCluster.objects(file)
+    let expected = try FreshCluster.objects(file)
     // Kubernetes gets the roles for metrics from the servers that provide them.
-    #expect(own.count == wanted.count + (["clusterroles": 2, "clusterrolebindings": 1][file] ?? 0))
-    for (name, json) in wanted {
+    #expect(
+      own.count == expected.count + (["clusterroles": 2, "clusterrolebindings": 1][file] ?? 0))
+    for (name, json) in expected {
       let found = own.first { key, _ in
         (key.namespace.isEmpty ? "" : key.namespace + "/") + key.name == name
       }
@@ -70,11 +71,11 @@ import Testing
       #expect(object["aggregationRule"] == json["aggregationRule"], "\(name)")
       #expect(object["subjects"] == json["subjects"], "\(name)")
       #expect(object["roleRef"] == json["roleRef"], "\(name)")
-      // What is gathered comes later.
+      // Aggregated rules are filled in later.
       guard json["aggregationRule"] == nil else { continue }
       var rules = json["rules"]?.array ?? []
       if name == "system:aggregate-to-edit" {
-        // That distribution's only, see the fixtures' README.
+        // These exist only in that distribution; see the fixtures' README.
         rules = rules.map { rule in
           let others = (rule["resources"]?.array ?? []).filter { $0 != "endpoints" }
           return rule.setting(["resources"], .array(others))
@@ -119,7 +120,7 @@ import Testing
     return found
   }
 
-  @Test func `are valid for whoever writes them`() throws {
+  @Test func `the roles and bindings pass validation`() throws {
     var context = PlanContext(now: WallTime(milliseconds: 0), random: PRNG(seed: 1))
     let registry = ObjectRegistry(writer: "test")
     let policy = BootstrapPolicy.kubernetes
@@ -133,14 +134,14 @@ import Testing
           for: Step([.create(key.kind, object)]), in: view, context: &context)
       }
     }
-    // Each binding binds a role that is there.
+    // Each binding refers to an existing role.
     let roles = Set(policy.roles.map { "\($0.key.namespace)/\($0.key.name)" })
     for (key, binding) in policy.bindings {
       #expect(roles.contains("\(key.namespace)/\(binding["roleRef"]?["name"]?.string ?? "")"))
     }
   }
 
-  @Test func `get back what they lack when it starts anew, and keep what was added`() throws {
+  @Test func `a restart restores missing rules and keeps added ones`() throws {
     var world = world()
     let key = ObjectKey(.clusterRole, name: "system:public-info-viewer")
     let added: JSONValue = ["nonResourceURLs": ["/mine"], "verbs": ["get"]]
@@ -156,37 +157,37 @@ import Testing
     ]
     world.edit(binding, ["subjects"], [alice])
     world.delete(ObjectKey(.clusterRole, name: "view"))
-    world.settle()
-    #expect(world.truth[ObjectKey(.clusterRole, name: "view")] == nil)
+    world.runUntilIdle()
+    #expect(world.store[ObjectKey(.clusterRole, name: "view")] == nil)
     let reconciler = BootstrapPolicyReconciler()
     var context = PlanContext(now: world.now, random: PRNG(seed: 2))
-    let plan = reconciler.reconcile(.everything, in: world.truth, context: &context)
+    let plan = reconciler.reconcile(.everything, in: world.store, context: &context)
     for step in plan.steps { world.apply(step) }
-    let rules = try #require(world.truth[key]?.json["rules"]?.array)
+    let rules = try #require(world.store[key]?.json["rules"]?.array)
     #expect(rules.first == added && rules.count == 6)
-    #expect(world.truth[kept]?.json["rules"]?.isNull == true)
-    let subjects = try #require(world.truth[binding]?.json["subjects"]?.array)
+    #expect(world.store[kept]?.json["rules"]?.isNull == true)
+    let subjects = try #require(world.store[binding]?.json["subjects"]?.array)
     #expect(subjects.count == 2 && subjects.first == alice)
-    #expect(world.truth[ObjectKey(.clusterRole, name: "view")] != nil)
-    let again = reconciler.reconcile(.everything, in: world.truth, context: &context)
+    #expect(world.store[ObjectKey(.clusterRole, name: "view")] != nil)
+    let again = reconciler.reconcile(.everything, in: world.store, context: &context)
     #expect(again == .nothing || again.steps.isEmpty)
   }
 
-  @Test func `keep the role for metrics when a bundle that has it too is deleted`() throws {
+  @Test func `the metrics role survives the deletion of a bundle that also contains it`() throws {
     var world = world()
     let before = try role(world, "system:aggregated-metrics-reader")
     world.delete(try #require(before.objectKey))
-    world.settle()
+    world.runUntilIdle()
     let after = try role(world, "system:aggregated-metrics-reader")
     #expect(after.meta.uid != before.meta.uid && after.json["rules"] == before.json["rules"])
   }
 
-  @Test func `gather view into edit into admin`() throws {
+  @Test func `view is aggregated into edit, and edit into admin`() throws {
     var world = world([RoleAggregation()])
     func allows(_ role: String, _ verb: String, _ resource: String) throws -> Bool {
       let rules = PolicyRule.rules(of: try self.role(world, role).json)
-      let asked = AccessAttributes(verb: verb, .resource(.init(plural: resource)))
-      return rules.contains { $0.allows(asked) }
+      let attributes = AccessAttributes(verb: verb, .resource(.init(plural: resource)))
+      return rules.contains { $0.allows(attributes) }
     }
     #expect(try allows("view", "list", "pods") && !allows("view", "list", "secrets"))
     #expect(try !allows("view", "create", "pods"))
@@ -199,14 +200,14 @@ import Testing
       ],
       "rules": [["apiGroups": [""], "resources": ["widgets"], "verbs": ["list"]]],
     ])
-    world.settle()
+    world.runUntilIdle()
     #expect(try allows("view", "list", "widgets") && allows("admin", "list", "widgets"))
     world.delete(ObjectKey(.clusterRole, name: "widgets"))
-    world.settle()
+    world.runUntilIdle()
     #expect(try !allows("view", "list", "widgets") && !allows("admin", "list", "widgets"))
   }
 
-  @Test func `selectors that cannot be read gather nothing`() throws {
+  @Test func `malformed selectors aggregate nothing`() throws {
     var view = ClusterView()
     for rule in [1, [], ["clusterRoleSelectors": [1, ["matchLabels": 1]]]] as [JSONValue] {
       let role = StoredObject.of([
@@ -216,7 +217,7 @@ import Testing
       _ = view.put(role)
       let aggregation = RoleAggregation()
       var context = PlanContext(now: WallTime(milliseconds: 0), random: PRNG(seed: 1))
-      #expect(aggregation.keys(old: nil, new: role, in: view).isEmpty)
+      #expect(aggregation.affectedKeys(old: nil, new: role, in: view).isEmpty)
       #expect(aggregation.reconcile(.key(role.key), in: view, context: &context) == .nothing)
     }
   }
@@ -227,33 +228,33 @@ import Testing
     "apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "w"],
   ]
 
-  @Test func `has a service account and the root certificates, as long as it lives`() throws {
+  @Test func `every namespace has a service account and the root certificates`() throws {
     var world = World([
       ServiceAccountReconciler(), RootCertificatePublisher(certificates: "PEM"),
     ])
     world.create(Self.namespace)
-    world.settle()
+    world.runUntilIdle()
     let account = ObjectKey(.serviceAccount, namespace: "w", name: "default")
     let map = ObjectKey(.configMap, namespace: "w", name: "kube-root-ca.crt")
-    #expect(world.truth[account] != nil)
-    #expect(world.truth[map]?.json["data"] == ["ca.crt": "PEM"])
+    #expect(world.store[account] != nil)
+    #expect(world.store[map]?.json["data"] == ["ca.crt": "PEM"])
     world.delete(account)
     world.edit(map, ["data"], ["ca.crt": "another"])
-    world.settle()
-    #expect(world.truth[account] != nil)
-    #expect(world.truth[map]?.json["data"] == ["ca.crt": "PEM"])
+    world.runUntilIdle()
+    #expect(world.store[account] != nil)
+    #expect(world.store[map]?.json["data"] == ["ca.crt": "PEM"])
     world.delete(ObjectKey(.namespace, name: "w"))
     world.delete(account)
     world.delete(map)
-    world.settle()
-    #expect(world.truth[account] == nil && world.truth[map] == nil)
+    world.runUntilIdle()
+    #expect(world.store[account] == nil && world.store[map] == nil)
     #expect(world.rejections.isEmpty)
   }
 
-  @Test func `is told no certificates that nobody knows`() throws {
+  @Test func `no root certificates are published if none are configured`() throws {
     var world = World([RootCertificatePublisher(certificates: "")])
     world.create(Self.namespace)
-    world.settle()
-    #expect(world.truth.objects(.configMap).isEmpty)
+    world.runUntilIdle()
+    #expect(world.store.objects(.configMap).isEmpty)
   }
 }

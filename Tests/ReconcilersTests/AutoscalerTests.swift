@@ -6,13 +6,13 @@ import Testing
 
 @testable import Reconcilers
 
-/// A workload `web` whose pods request 100m, and its autoscaler, which aims at 50 % of that.
+/// A workload `web` whose pods request 100m, and its autoscaler with a target of 50%.
 struct AutoscaledWorld {
   static let key = ObjectKey(.horizontalPodAutoscaler, namespace: "a", name: "web")
   var world: World
   let target: ObjectKey
 
-  /// `spec` adds to the autoscaler's spec. Nothing is decided before the first period.
+  /// `spec` is merged into the autoscaler's spec. Nothing is decided before the first period.
   init(_ kind: Kind = .replicaSet, replicas: Int64, _ spec: JSONValue = [:], seed: UInt64 = 1) {
     target = ObjectKey(kind, namespace: "a", name: "web")
     world = World([AutoscalerReconciler()], seed: seed)
@@ -40,11 +40,11 @@ struct AutoscaledWorld {
     ["type": "Resource", "resource": ["name": name, "target": target]]
   }
 
-  var replicas: Int64 { world.truth[target]?.json["spec"]?["replicas"]?.int64 ?? -1 }
-  var conditions: RawConditions { RawConditions(world.truth[Self.key]?.json["status"]) }
+  var replicas: Int64 { world.store[target]?.json["spec"]?["replicas"]?.int64 ?? -1 }
+  var conditions: RawConditions { RawConditions(world.store[Self.key]?.json["status"]) }
   var reasons: [String] { conditions.list.compactMap { $0["reason"]?.string } }
   var events: [String] {
-    world.truth.objects(.event).compactMap { $0.json["reason"]?.string }.sorted()
+    world.store.objects(.event).compactMap { $0.json["reason"]?.string }.sorted()
   }
 
   mutating func addAutoscaler(_ name: JSONValue, _ more: JSONValue = [:]) {
@@ -62,40 +62,40 @@ struct AutoscaledWorld {
     ])
   }
 
-  /// For each load, the pods share so many thousandths of a core for a period. Returns the sizes.
+  /// Runs one period for each load, in millicores shared by all pods. Returns the replica counts.
   @discardableResult
   mutating func run(_ loads: [Int64]) -> [Int64] {
     loads.map { load in
-      let pods = world.truth.objects(.pod)
-      world.pass(seconds: 15)
+      let pods = world.store.objects(.pod)
+      world.advanceTime(seconds: 15)
       let share = Usage(cpuNanocores: load * 1_000_000 / max(1, replicas), memoryBytes: 1 << 20)
       let window = UsageWindow(end: world.now, length: .seconds(10))
       world.usage = .measured(
         pods.map { PodUsage(uid: $0.meta.uid, window: window, containers: ["main": share]) })
-      world.settle(nodes: false)
+      world.runUntilIdle(nodes: false)
       followReplicas()
       return replicas
     }
   }
 
   private mutating func followReplicas() {
-    for pod in world.truth.objects(.pod).dropFirst(Int(replicas)) {
+    for pod in world.store.objects(.pod).dropFirst(Int(replicas)) {
       world.apply(Step([.delete(pod, DeleteOptions())]))
     }
-    for number in world.truth.objects(.pod).count..<Int(replicas) {
+    for number in world.store.objects(.pod).count..<Int(replicas) {
       let key = ObjectKey(.pod, namespace: "a", name: "web-\(100 + number)")
       world.create([
         "apiVersion": "v1", "kind": "Pod", "spec": Self.podSpec,
         "metadata": ["name": .string(key.name), "namespace": "a", "labels": ["app": "web"]],
       ])
       world.edit(key, ["status", "startTime"], .string(world.now.rfc3339))
-      if let pod = world.truth[key] { world.setReady(pod, true) }
+      if let pod = world.store[key] { world.setReady(pod, true) }
     }
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
   }
 }
 
-@Suite struct `An autoscaler` {
+@Suite struct `The horizontal pod autoscaler` {
   private static let external: JSONValue = [
     "type": "External",
     "external": ["metric": ["name": "queue"], "target": ["type": "Value", "value": "1"]],
@@ -106,7 +106,7 @@ struct AutoscaledWorld {
   }
 
   @Test(arguments: ScaleTarget.kinds)
-  func `follows a doubled load at once, and a falling one after five minutes`(kind: Kind) {
+  func `the autoscaler scales up immediately, and down after five minutes`(kind: Kind) {
     var cluster = AutoscaledWorld(kind, replicas: 3)
     #expect(cluster.run([150, 165, 300, 300]) == [3, 3, 6, 6])
     let revision = cluster.world.revision
@@ -119,7 +119,7 @@ struct AutoscaledWorld {
   }
 
   @Test(arguments: 1...4 as ClosedRange<UInt64>)
-  func `ends the same when it is stopped after each write, and shrinks no sooner`(seed: UInt64) {
+  func `restarts after each write give the same result, and no earlier scale-down`(seed: UInt64) {
     var cluster = AutoscaledWorld(replicas: 3, seed: seed)
     cluster.world.restartsAfterEachWrite = true
     #expect(cluster.run([150, 300, 300] + periods(19, 90)) == [3] + periods(21, 6))
@@ -127,7 +127,7 @@ struct AutoscaledWorld {
     #expect(cluster.events == ["SuccessfulRescale", "SuccessfulRescale"])
   }
 
-  @Test func `keeps to its behaviour and its bounds`() {
+  @Test func `the autoscaler respects its behavior and its replica limits`() {
     let two: JSONValue = ["type": "Pods", "value": 2, "periodSeconds": 30]
     let quarter: JSONValue = ["type": "Percent", "value": 25, "periodSeconds": 30]
     func up(_ rules: JSONValue) -> JSONValue { ["behavior": ["scaleUp": rules]] }
@@ -160,7 +160,7 @@ struct AutoscaledWorld {
     }
   }
 
-  @Test func `takes the highest of its metrics, and only grows while one fails`() {
+  @Test func `the highest metric wins, and a failing metric allows only scale-up`() {
     let memory = AutoscaledWorld.metric(
       "memory", ["type": "AverageValue", "averageValue": "512Ki"])
     var both = AutoscaledWorld(replicas: 2, ["metrics": [AutoscaledWorld.halfOfRequest, memory]])
@@ -177,20 +177,20 @@ struct AutoscaledWorld {
       ])
   }
 
-  @Test func `leaves pods alone that another one goes by, and says when its target is gone`() {
+  @Test func `the autoscaler ignores pods shared with another one, and reports a missing target`() {
     var cluster = AutoscaledWorld(replicas: 2)
     cluster.run([100])
     cluster.addAutoscaler("rival")
-    cluster.world.settle(nodes: false)
+    cluster.world.runUntilIdle(nodes: false)
     #expect(cluster.run([200]) == [2])
     #expect(cluster.reasons.contains("AmbiguousSelector"))
     cluster.world.delete(ObjectKey(.horizontalPodAutoscaler, namespace: "a", name: "rival"))
-    cluster.world.settle(nodes: false)
+    cluster.world.runUntilIdle(nodes: false)
     #expect(cluster.run([200]) == [4])
     cluster.world.delete(cluster.target)
-    cluster.world.settle(nodes: false)
-    cluster.world.pass(seconds: 15)
-    cluster.world.settle(nodes: false)
+    cluster.world.runUntilIdle(nodes: false)
+    cluster.world.advanceTime(seconds: 15)
+    cluster.world.runUntilIdle(nodes: false)
     #expect(cluster.reasons.first == "FailedGetScale")
   }
 }

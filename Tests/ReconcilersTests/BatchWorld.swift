@@ -5,22 +5,22 @@ import ReconcilerKit
 
 @testable import Reconcilers
 
-/// A world with one Job or CronJob, both named `j`. Its pods start by themselves, and end only when
-/// a move says so. It begins at 2026-09-21T14:13:20Z.
+/// A test cluster with one Job or CronJob named `j`. Its pods start automatically, and exit only by
+/// a `Move`. The clock starts at 2026-09-21T14:13:20Z.
 struct BatchWorld {
   var world: World
   let key: ObjectKey
 
   static let reconcilers: [any Reconciler] = [JobReconciler(), CronJobReconciler(), JobExpiry()]
 
-  /// A move that concerns one pod takes the first that is active, by name.
+  /// A test action. One that affects a single pod uses the first active pod by name.
   enum Move {
     case exit(Int64)
     case restarts(Int64)
     case evict
     /// Sets a field of the pod's metadata.
     case mark(String, JSONValue?)
-    /// All deleted pods end.
+    /// Terminates all deleted pods.
     case stop
     case pass(Int64)
     /// Sets members of the spec, given as JSON without its braces.
@@ -56,13 +56,13 @@ struct BatchWorld {
     settle()
   }
 
-  var status: JSONValue? { world.truth[key]?.json["status"] }
-  var pods: [StoredObject] { Array(world.truth.objects(.pod)) }
+  var status: JSONValue? { world.store[key]?.json["status"] }
+  var pods: [StoredObject] { Array(world.store.objects(.pod)) }
   var active: [StoredObject] { pods.filter(\.isActivePod) }
 
-  /// The reasons of the Events about the object, in the order in which they were told.
+  /// The reasons of the object's Events, in the order in which they were recorded.
   var reasons: [String] {
-    world.truth.objects(.event).filter { $0.json["involvedObject"]?["name"] == "j" }
+    world.store.objects(.event).filter { $0.json["involvedObject"]?["name"] == "j" }
       .sorted { $0.modRevision < $1.modRevision }.compactMap { $0.json["reason"]?.string }
   }
 
@@ -79,9 +79,9 @@ struct BatchWorld {
         world.edit(
           ObjectKey(.pod, namespace: "a", name: active[0].meta.name), ["metadata", field], value)
       case .stop: for pod in pods where pod.meta.isBeingDeleted { end(pod, 137) }
-      case .pass(let seconds): world.pass(seconds: seconds)
+      case .pass(let seconds): world.advanceTime(seconds: seconds)
       case .edit(let text):
-        var spec = world.truth[key]?.json["spec"]
+        var spec = world.store[key]?.json["spec"]
         for member in Self.members(text).object?.members ?? [] {
           spec = spec?.setting([member.name], member.value)
         }
@@ -91,19 +91,21 @@ struct BatchWorld {
     }
   }
 
-  /// Runs the reconcilers, and nodes that start new pods and remove deleted ones that have ended.
+  /// Runs the reconcilers, and simulates nodes that start new pods and remove deleted ones that
+  /// have exited.
   mutating func settle() {
     var revision: Int64
     repeat {
-      world.settle(nodes: false)
+      world.runUntilIdle(nodes: false)
       revision = world.revision
       for pod in pods {
         if pod.isActivePod, pod.pod?.node == "" {
           world.apply(Step([.bind(pod: pod, node: "n")]))
         } else if pod.isActivePod, pod.pod?.phase == .pending {
           world.setReady(pod, true)
-        } else if pod.meta.isBeingDeleted, pod.meta.finalizers.isEmpty, pod.pod?.hasEnded == true {
-          world.apply(Step([.delete(pod, DeleteOptions(graceSeconds: 0))]))
+        } else if pod.meta.isBeingDeleted, pod.meta.finalizers.isEmpty, pod.pod?.isTerminal == true
+        {
+          world.apply(Step([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))]))
         }
       }
     } while world.revision != revision

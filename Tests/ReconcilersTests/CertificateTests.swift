@@ -12,7 +12,7 @@ import Testing
   private typealias Samples = SampleRequests
   private let key = ObjectKey(.certificateSigningRequest, name: "r")
 
-  /// Their signers' "certificate" says from when until when it holds.
+  /// The reconcilers, with fake signers whose "certificate" is its validity period.
   static var reconcilers: [any Reconciler] {
     var signers = CertificateSigners()
     for signer in SigningRequest.Signer.allCases {
@@ -37,15 +37,15 @@ import Testing
   {
     var world = World(Self.reconcilers)
     for object in objects { world.create(object) }
-    let stored = try #require(world.truth[key])
+    let stored = try #require(world.store[key])
     world.apply(
       Step([.updateSubresource(from: stored, to: withConditions(types, stored), .approval)]))
-    world.settle()
+    world.runUntilIdle()
     return world
   }
 
   private func request(in world: World) -> SigningRequest {
-    SigningRequest(world.truth[key]?.json ?? JSONObject())
+    SigningRequest(world.store[key]?.json ?? JSONObject())
   }
 
   /// Lets the group of nodes create the subresource.
@@ -62,7 +62,7 @@ import Testing
     ]
   }
 
-  @Test func `are read as OpenSSL wrote them`() throws {
+  @Test func `requests are parsed as OpenSSL wrote them`() throws {
     let user = try #require(RequestedNames(pem: Bytes(Samples.user.replacing("\n", with: "\r\n"))))
     #expect(user.commonName == "ada" && user.organizations == ["dev", "ops"])
     #expect(user.subject.map(\.text) == ["dev", "ops", "x", "first", "ada"])
@@ -70,7 +70,7 @@ import Testing
     #expect(serving.alternativeNames.map(\.value) == ["n1", "N2", Bytes([192, 0, 2, 1])])
   }
 
-  @Test func `are read or refused whatever their bytes`() throws {
+  @Test func `any bytes are either parsed or rejected`() throws {
     let der = try #require(RequestedNames(pem: Bytes(Samples.serving))).der.array
     func isRead(_ der: [UInt8]) -> Bool {
       let text = Base64.encode(Bytes(der))
@@ -87,7 +87,7 @@ import Testing
     #expect(read > 200 && read < 1800)
   }
 
-  @Test func `are signed only within their signer's rules`() throws {
+  @Test func `a request is signed only within its signer's rules`() throws {
     let (user, node) = (
       Samples.object(Samples.user, .client), Samples.object(Samples.node, .nodeClient)
     )
@@ -119,22 +119,22 @@ import Testing
     }
   }
 
-  @Test func `last as long as they ask, and a year at most`() throws {
+  @Test func `a certificate has the requested duration, and at most a year`() throws {
     let year: Int64 = 365 * 86_400
     let rows: [(asked: Int64?, end: Int64)] = [
       (600, 600), (86_400, 86_100), (nil, year - 300), (2 * year, year - 300),
     ]
-    for (asked, end) in rows {
+    for (requested, end) in rows {
       let object = Samples.object(Samples.user, .client)
       let world = try world([
-        object.setting(["spec", "expirationSeconds"], asked.map { .number($0) })
+        object.setting(["spec", "expirationSeconds"], requested.map { .number($0) })
       ])
       let times = [-300, end].map { world.now.adding(seconds: $0).rfc3339 }
       #expect(Base64.decode(request(in: world).certificate)?.text == times.joined(separator: " "))
     }
   }
 
-  @Test func `of nodes are approved as far as RBAC says`() throws {
+  @Test func `a node's request is approved if RBAC allows it`() throws {
     let own = Samples.object(Samples.node, .nodeClient)
     let foreign = own.setting(["spec", "username"], "system:node:n2")
     let rows: [(JSONValue, right: String, isIssued: Bool)] = [
@@ -149,14 +149,14 @@ import Testing
       var world = try world([object], decided: [])
       for object in Self.permission(right) { world.create(object) }
       world.restartsAfterEachWrite = true
-      world.settle()
+      world.runUntilIdle()
       let result = request(in: world)
       #expect(result.conditions.count == (isIssued ? 1 : 0), "row \(number)")
       #expect(result.certificate.isEmpty != isIssued, "row \(number)")
     }
   }
 
-  @Test func `go an hour after they are settled, and else after a day`() throws {
+  @Test func `a request is deleted an hour after its decision, and otherwise after a day`() throws {
     let user = Samples.object(Samples.user, .client)
     let rows: [(JSONValue, [String], seconds: Int64)] = [
       (user, ["Approved"], 3600), (user, ["Denied"], 3600), (user, [], 86_400),
@@ -166,19 +166,19 @@ import Testing
     for (object, types, seconds) in rows {
       var world = try world([object], decided: types)
       for (step, count) in [(seconds - 1, 1), (1, 0)] {
-        world.pass(seconds: step)
-        world.settle()
-        #expect(world.truth.objects(key.kind).count == count, "\(types) \(seconds)")
+        world.advanceTime(seconds: step)
+        world.runUntilIdle()
+        #expect(world.store.objects(key.kind).count == count, "\(types) \(seconds)")
       }
     }
   }
 
-  @Test func `keep their decision and their certificate`() throws {
+  @Test func `a request's decision and certificate cannot be changed`() throws {
     var pending = try world([Samples.object(Samples.user, .client)], decided: [])
     pending.edit(key, ["status", "conditions"], [["type": "Approved", "status": "True"]])
     #expect(request(in: pending).conditions == [])
     let world = try world([Samples.object(Samples.user, .client)])
-    let old = try #require(world.truth[key])
+    let old = try #require(world.store[key])
     let intents: [Intent] =
       [[], ["Denied"], ["Approved", "Denied"], ["Approved", "Approved"]].map {
         .updateSubresource(from: old, to: withConditions($0, old), .approval)
@@ -187,7 +187,7 @@ import Testing
     for intent in intents {
       #expect(throws: Rejection.self) {
         try ObjectRegistry(writer: "test").transaction(
-          for: Step([intent]), in: world.truth, context: &context)
+          for: Step([intent]), in: world.store, context: &context)
       }
     }
   }

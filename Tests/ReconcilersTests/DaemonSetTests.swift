@@ -10,7 +10,7 @@ import Testing
   private let controller = DaemonSetReconciler()
   private let surge = SetScene.rolling(["maxSurge": 1, "maxUnavailable": 0])
 
-  /// Makes a scene with the nodes 0, 1 and 2. `first` is the spec of node 0.
+  /// Creates a scene with the nodes 0, 1 and 2. `first` is the spec of node 0.
   private func scene(_ spec: JSONValue = [:], first: JSONValue = [:], pods: String) -> SetScene {
     var scene = SetScene(controller, spec: spec, pods: pods)
     for node in [SetScene.node("0", first), SetScene.node("1"), SetScene.node("2")] {
@@ -19,12 +19,12 @@ import Testing
     return scene
   }
 
-  /// Each row has the pods and the moves that follow, as `SetScene` writes them.
+  /// Each row has the pods and the expected actions, in the notation of `SetScene`.
   private func expect(
     _ spec: JSONValue, first: JSONValue = [:], _ rows: KeyValuePairs<String, String>
   ) {
     for (pods, moves) in rows {
-      let found = scene(spec, first: first, pods: pods).moves
+      let found = scene(spec, first: first, pods: pods).podChanges
       #expect(found == moves, "\(pods) with \(spec.text()) and \(first.text())")
     }
   }
@@ -35,7 +35,7 @@ import Testing
 
   private func podSpec(_ spec: JSONValue) -> JSONValue { ["template": ["spec": spec]] }
 
-  @Test func `each node that suits has one pod`() {
+  @Test func `each eligible node has one pod`() {
     let (all, others) = ("+0c +1c +2c", "+1c +2c")
     expect(
       [:],
@@ -57,7 +57,7 @@ import Testing
     expect(podSpec(["hostNetwork": true]), first: offline, ["": all])
   }
 
-  @Test func `an update keeps to its budget`() {
+  @Test func `a rolling update respects maxUnavailable`() {
     expect(
       [:],
       [
@@ -77,7 +77,7 @@ import Testing
       ])
   }
 
-  @Test func `a change of a node wakes the set only if its fitness changes`() {
+  @Test func `a node change queues the DaemonSet only if the node's eligibility changes`() {
     let view = scene(podSpec(["nodeSelector": ["rack": "0"]]), pods: "").view
     let node = SetScene.node("0")
     let rows: [([String], JSONValue, wakes: Bool)] = [
@@ -87,18 +87,19 @@ import Testing
       (["metadata", "labels", "rack"], "x", true), (["spec"], tainted("gpu", .noSchedule), true),
     ]
     for (path, value, wakes) in rows {
-      let keys = controller.keys(old: .of(node), new: .of(node.setting(path, value)), in: view)
+      let keys = controller.affectedKeys(
+        old: .of(node), new: .of(node.setting(path, value)), in: view)
       #expect(keys.isEmpty != wakes, "\(path)")
     }
   }
 
-  @Test func `a pod that waits for a deleted node goes`() {
+  @Test func `a pod that is pending on a deleted node is deleted`() {
     var set = SetWorld(controller, seed: 1)
     set.add(node: "3")
-    set.world.settle(nodes: false)
+    set.world.runUntilIdle(nodes: false)
     #expect(set.pods.count == 4)
     set.world.delete(ObjectKey(.node, name: "3"))
-    set.world.settle(nodes: false)
+    set.world.runUntilIdle(nodes: false)
     #expect(set.pods.compactMap(\.pod?.node).sorted() == ["0", "1", "2"])
   }
 
@@ -116,20 +117,20 @@ import Testing
   }
 
   @Test(arguments: SetWorld.seeds)
-  func `a pod that keeps failing comes back ever more slowly`(seed: UInt64) throws {
+  func `a pod that keeps failing is recreated with increasing delays`(seed: UInt64) throws {
     var set = SetWorld(controller, seed: seed)
     var delays: [Int] = []
-    for life: Int64 in [0, 0, 0, 0, 3600, 0] {
-      let pod = try #require(set.world.truth.pods(onNode: "0").first)
-      set.world.pass(seconds: life)
+    for lifetime: Int64 in [0, 0, 0, 0, 3600, 0] {
+      let pod = try #require(set.world.store.pods(onNode: "0").first)
+      set.world.advanceTime(seconds: lifetime)
       set.world.setReady(pod, false, phase: "Failed")
       for seconds in 0...10 {
-        set.settle()
-        if set.world.truth[pod.key] == nil {
+        set.runUntilIdle()
+        if set.world.store[pod.key] == nil {
           delays.append(seconds)
           break
         }
-        set.world.pass(seconds: 1)
+        set.world.advanceTime(seconds: 1)
       }
     }
     #expect(delays == [0, 1, 2, 4, 0, 1])

@@ -6,8 +6,8 @@ import Testing
 
 @testable import Reconcilers
 
-/// Expected behaviour: kubernetes.io/docs/concepts/workloads/controllers/deployment, and the texts
-/// and reasons of its controller.
+/// The expected behavior is from kubernetes.io/docs/concepts/workloads/controllers/deployment, and
+/// the messages and reasons are those of its controller.
 @Suite struct `The deployment reconciler` {
   let now = WallTime(milliseconds: 1_790_000_000_000)
   let reconciler = DeploymentReconciler()
@@ -44,17 +44,17 @@ import Testing
     ]
   }
 
-  /// A ReplicaSet of the Deployment whose pods are as many as it asks for, all available.
+  /// Returns a ReplicaSet of the Deployment that has all its replicas available.
   func set(
     _ name: String, _ image: String, _ replicas: Int64, revision: Int64, of desired: Int64 = 10,
     created: Int64 = 0, _ changes: Changes = []
   ) -> StoredObject {
-    let born = WallTime(milliseconds: now.milliseconds - 100_000 + created * 1000).rfc3339
+    let creationTime = WallTime(milliseconds: now.milliseconds - 100_000 + created * 1000).rfc3339
     var json: JSONValue = [
       "apiVersion": "apps/v1", "kind": "ReplicaSet",
       "metadata": [
         "name": .string(name), "namespace": "a", "uid": .string("u-\(name)"), "generation": 1,
-        "creationTimestamp": .string(born),
+        "creationTimestamp": .string(creationTime),
         "annotations": [
           "team": "blue", "deployment.kubernetes.io/revision": .string("\(revision)"),
           "deployment.kubernetes.io/desired-replicas": .string("\(desired)"),
@@ -147,7 +147,8 @@ import Testing
 
   // MARK: - A new ReplicaSet
 
-  @Test func `a template gets its ReplicaSet, with hash, revision and sizes`() throws {
+  @Test func `a new template gets a ReplicaSet with its hash, revision and replica counts`() throws
+  {
     let plan = plan([deployment(3, [(["spec", "minReadySeconds"], 5)])])
     #expect(plan.order == .sequential)
     guard case .create(.replicaSet, let set)? = plan.steps.first?.intents.first else {
@@ -185,7 +186,8 @@ import Testing
   }
 
   @Test func `the hash is FNV-1a of the canonical template, in the safe alphabet`() {
-    // FNV-1a 32 of `{"spec":{}}` is 0x6f1a7dcb by the reference parameters (computed apart).
+    // The FNV-1a 32 hash of `{"spec":{}}` is 0x6f1a7dcb, computed independently with the reference
+    // parameters.
     let plain: JSONValue = ["spec": [:]]
     var hash: UInt32 = 0x811c_9dc5
     for byte in Array("{\"spec\":{}}".utf8) { hash = (hash ^ UInt32(byte)) &* 0x0100_0193 }
@@ -202,13 +204,13 @@ import Testing
     let labelled = template("v1").setting(["metadata", "labels", "pod-template-hash"], "x")
     #expect(areAlike(template("v1"), labelled))
     #expect(!areAlike(template("v1"), template("v2")))
-    // An empty object may say something: a volume of the kind emptyDir.
+    // An empty object can be significant, such as an emptyDir volume.
     let emptyDir: JSONValue = ["spec": ["volumes": [["name": "v", "emptyDir": [:]]]]]
     #expect(!areAlike(emptyDir, ["spec": ["volumes": [["name": "v"]]]]))
   }
 
-  /// A view may be older than its pods: one that has become ready since is missed.
-  @Test func `an old pod goes for nothing only while it is not ready`() {
+  /// The view may be stale and miss that a pod has become ready.
+  @Test func `an old pod is removed without using the budget only while it is not ready`() {
     let unready: Changes = [
       (["status", "readyReplicas"], 0), (["status", "availableReplicas"], 0),
     ]
@@ -222,8 +224,8 @@ import Testing
     #expect(step?.guards == [.unchanged(deployment)] + oldPods.map { .unchanged($0) })
   }
 
-  /// Objects of earlier versions lack fields that every object has since.
-  @Test func `a template that was completed since asks for the same pods`() {
+  /// Objects from earlier versions lack fields that are now defaulted.
+  @Test func `a template equals the same template with newly defaulted fields`() {
     func template(_ reference: JSONValue) -> JSONValue {
       let item: JSONValue = ["path": "cpu", "resourceFieldRef": reference]
       return [
@@ -238,12 +240,12 @@ import Testing
     #expect(!areAlike(old, template(["resource": "limits.cpu", "divisor": "1"])))
   }
 
-  /// A changed spelling would replace every pod.
+  /// Otherwise a different notation of a quantity would replace every pod.
   @Test(arguments: [
     ("128Mi", "134217728", true), ("1", "1000m", true), ("0.5", "500m", true),
     ("1G", "1Gi", false), ("1", "1001m", false),
   ])
-  func `a template with the same amounts asks for the same pods`(
+  func `templates with equal quantities in different notations are equal`(
     left: String, right: String, isAlike: Bool
   ) {
     func template(_ amount: String) -> JSONValue {
@@ -253,7 +255,7 @@ import Testing
     #expect(areAlike(template(left), template(right)) == isAlike)
   }
 
-  @Test func `a name that is taken by chance raises collisionCount`() throws {
+  @Test func `a name collision increments collisionCount`() throws {
     let first = plan([deployment(3)])
     guard case .create(_, let set)? = first.steps.first?.intents.first else {
       Issue.record("no ReplicaSet")
@@ -275,7 +277,7 @@ import Testing
     #expect(other["metadata"]?["name"] != set["metadata"]?["name"])
   }
 
-  @Test func `a long name is cut so that the hash fits`() {
+  @Test func `a long name is truncated so that the hash fits`() {
     let name = String(repeating: "a", count: 253)
     let long = deployment(1, [(["metadata", "name"], .string(name))])
     var context = PlanContext(now: now, random: PRNG(seed: 1))
@@ -298,10 +300,11 @@ import Testing
       return
     }
     #expect(ObjectMeta(of: to).controller?.uid == "d")
-    #expect(reconciler.keys(old: nil, new: orphan, in: ClusterView([deployment(3)])) == [key])
+    #expect(
+      reconciler.affectedKeys(old: nil, new: orphan, in: ClusterView([deployment(3)])) == [key])
   }
 
-  @Test func `an old template that comes back is a rollback to its ReplicaSet`() {
+  @Test func `restoring an old template rolls back to its ReplicaSet`() {
     let deployment = deployment(10, [(["spec", "template"], template("v1"))])
     let plan = plan([
       deployment, set("one", "v1", 0, revision: 1), set("two", "v2", 10, revision: 2, created: 1),
@@ -317,7 +320,7 @@ import Testing
     #expect(annotations["deployment.kubernetes.io/revision-history"] == "1")
   }
 
-  @Test func `the deployment bears its newest set's revision`() {
+  @Test func `the Deployment has the revision of its newest ReplicaSet`() {
     let plan = plan([
       deployment(10), set("one", "v0", 0, revision: 1),
       set("two", "v1", 10, revision: 2, created: 1),
@@ -331,7 +334,7 @@ import Testing
     #expect(ObjectMeta(of: to).annotations["deployment.kubernetes.io/revision"] == "2")
   }
 
-  @Test func `annotations and minReadySeconds of the deployment reach its newest set`() {
+  @Test func `annotations and minReadySeconds are copied to the newest ReplicaSet`() {
     let deployment = deployment(
       10, [(["metadata", "annotations", "team"], "red"), (["spec", "minReadySeconds"], 7)])
     let plan = plan([deployment, set("one", "v1", 10, revision: 1)])
@@ -345,7 +348,7 @@ import Testing
     #expect(to["spec"]?["minReadySeconds"] == 7)
   }
 
-  @Test func `only what the limit of history allows is kept, and never a set with pods`() {
+  @Test func `ReplicaSets beyond the history limit are deleted, unless they have pods`() {
     func old(_ revision: Int64) -> StoredObject {
       set("old\(revision)", "v\(revision + 10)", 0, revision: revision, created: revision)
     }
@@ -365,24 +368,25 @@ import Testing
     }
     #expect(deleted([old(3), old(4), old(2)]) == ["old2", "old3"])
     #expect(deleted([old(3)]) == [])
-    // While an old pod is there, the rollout is not complete.
+    // The rollout is not complete while an old pod exists.
     #expect(deleted([busy, old(3), old(4)]) == [])
   }
 
   // MARK: - Rolling update
 
   struct Rolling: CustomTestStringConvertible {
-    let story: String
+    let scenario: String
     let spec: (replicas: Int64, surge: JSONValue, unavailable: JSONValue)
-    /// What it asks for and how many of its pods are available.
+    /// The desired replicas, and the numbers of existing and available pods.
     let old: (replicas: Int64, pods: Int, ready: Int)
     let new: (replicas: Int64, pods: Int, ready: Int)
     let sizes: [String]
-    var testDescription: String { story }
+    var testDescription: String { scenario }
   }
 
-  /// Kubernetes' rule by hand. 20: 25 pods in all, 13 before, so 8 become 15 and 3 become 6; the 4
-  /// that are left go to the largest. 5: 7 in all, so 8 become 4, which is all that is to go.
+  /// Computed by hand with Kubernetes' rule. For 20: the total grows from 13 to 25, so 8 becomes 15
+  /// and 3 becomes 6, and the remaining 4 go to the largest. For 5: the total is 7, so 8 becomes 4,
+  /// which covers the entire reduction.
   @Test(
     arguments: [
       (20, ["old:19", "new:6"]), (5, ["old:4", "new:3"]), (0, ["old:0", "new:0"]),
@@ -410,7 +414,7 @@ import Testing
     #expect(sizes(plan) == ["old:40", "new:40"])
   }
 
-  @Test func `a single set takes the new number at once, also when paused`() {
+  @Test func `a single ReplicaSet is scaled immediately, even when paused`() {
     for paused: JSONValue in [true, false] {
       let deployment = deployment(
         4,
@@ -447,7 +451,7 @@ import Testing
 
   // MARK: - Status
 
-  @Test func `a complete rollout says so, and then nothing more`() throws {
+  @Test func `a complete rollout is reported once`() throws {
     let set = set("one", "v1", 10, revision: 1)
     let before = deployment(10, [(["status", "conditions"], progressing("ReplicaSetUpdated"))])
     let plan = plan([before, set] + pods(of: "one", 10))
@@ -462,12 +466,12 @@ import Testing
       condition(plan, "Progressing")?["message"]
         == "ReplicaSet \"one\" has successfully progressed.")
     #expect(condition(plan, "Available")?["message"] == "Deployment has minimum availability.")
-    #expect(plan.lookAgain == nil)
+    #expect(plan.requeueAfter == nil)
     let after = deployment(10, [(["status"], status)])
     #expect(self.plan([after, set] + pods(of: "one", 10)) == .nothing)
   }
 
-  @Test func `a rollout that stands still for too long is late`() {
+  @Test func `a rollout without progress exceeds its deadline`() {
     let set = set(
       "one", "v1", 10, revision: 1,
       [(["status", "availableReplicas"], 5), (["status", "readyReplicas"], 5)])
@@ -482,13 +486,13 @@ import Testing
       return plan([deployment(10, [(["status"], status)]), set])
     }
     #expect(at(100).steps == [])
-    #expect(at(100).lookAgain == .seconds(501))
+    #expect(at(100).requeueAfter == .seconds(501))
     #expect(condition(at(601), "Progressing")?["reason"] == "ProgressDeadlineExceeded")
     #expect(condition(at(601), "Progressing")?["status"] == "False")
-    #expect(at(601).lookAgain == nil)
+    #expect(at(601).requeueAfter == nil)
   }
 
-  @Test func `found without a word, and no deadline no condition`() {
+  @Test func `Progressing is set for an existing ReplicaSet, and omitted without a deadline`() {
     let set = set("one", "v1", 10, revision: 1, [(["status", "availableReplicas"], 1)])
     #expect(
       condition(plan([deployment(10), set]), "Progressing")?["reason"] == "ReplicaSetUpdated")
@@ -508,11 +512,11 @@ import Testing
       (["spec"], nil), (["spec", "selector"], [:]), (["spec", "selector"], 7),
       (["spec", "template"], nil), (["spec", "template", "metadata", "labels"], ["app": "x"]),
     ] as [([String], JSONValue?)])
-  func `a nonsense object is left alone`(path: [String], value: JSONValue?) {
+  func `a malformed Deployment is ignored`(path: [String], value: JSONValue?) {
     #expect(plan([deployment(3, [(path, value)])]) == .nothing)
   }
 }
 
 private func areAlike(_ left: JSONValue, _ right: JSONValue) -> Bool {
-  TemplateHash.areAlike(.init(value: left), .init(value: right))
+  TemplateHash.equalIgnoringHash(.init(value: left), .init(value: right))
 }

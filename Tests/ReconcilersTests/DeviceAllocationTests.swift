@@ -7,10 +7,10 @@ import Testing
 @testable import Reconcilers
 
 @Suite struct `Device allocation` {
-  private var story = NodeStory([Scheduler(), ResourceClaimReconciler()])
+  private var scenario = NodeScenario([Scheduler(), ResourceClaimReconciler()])
 
   init() throws {
-    for name in ["n1", "n2"] { story.put(nodeObject(name)) }
+    for name in ["n1", "n2"] { scenario.put(nodeObject(name)) }
     try create(.deviceClass, "any", [:])
   }
 
@@ -21,7 +21,7 @@ import Testing
       "apiVersion": .string(kind.apiVersion), "kind": .string(kind.name), "metadata": meta,
       "spec": spec,
     ]
-    try story.user(.create(kind, json.object ?? JSONObject()))
+    try scenario.applyAsUser(.create(kind, json.object ?? JSONObject()))
   }
 
   private mutating func offer(_ devices: [JSONValue], on node: String = "n1", slices: Int64 = 1)
@@ -48,22 +48,23 @@ import Testing
   {
     try create(
       .resourceClaim, name, ["devices": ["requests": .array(requests), "constraints": constraints]])
-    story.put(
+    scenario.put(
       podObject(
         name, spec: ["resourceClaims": [["name": "c", "resourceClaimName": .string(name)]]]))
   }
 
   /// Returns the devices of a pod's claim, after checking that they are on the pod's node.
   private mutating func devices(of name: String) -> [String] {
-    story.settle()
-    let claim = story.view[ObjectKey(.resourceClaim, namespace: "default", name: name)]
+    scenario.runUntilIdle()
+    let claim = scenario.view[ObjectKey(.resourceClaim, namespace: "default", name: name)]
     let results =
       claim.map { ResourceV1.ResourceClaim($0) }?.status.allocation?.devices.results ?? []
-    #expect(Set(results.map(\.pool)) == Set([story.pod(name)?.pod?.node ?? ""]).subtracting([""]))
+    #expect(
+      Set(results.map(\.pool)) == Set([scenario.pod(name)?.pod?.node ?? ""]).subtracting([""]))
     return results.map(\.device)
   }
 
-  @Test(arguments: 1...20) mutating func `gives no device to two pods`(seed: Int) throws {
+  @Test(arguments: 1...20) mutating func `no device is allocated to two pods`(seed: Int) throws {
     var random = PRNG(seed: UInt64(seed))
     for node in ["n1", "n2"] { try offer((0..<4).map { device("\(node)-\($0)") }, on: node) }
     var counts: [String: Int] = [:]
@@ -77,19 +78,19 @@ import Testing
       #expect(!all.isEmpty && Set(all).count == all.count)
       #expect(held.allSatisfy { $0.devices.isEmpty || $0.devices.count == counts[$0.name] })
       let ended = try #require(held.randomElement(using: &random)?.name)
-      story.remove(try #require(story.pod(ended)).key)
+      scenario.remove(try #require(scenario.pod(ended)).key)
       counts[ended] = nil
       #expect(devices(of: ended) == [])
     }
   }
 
-  @Test mutating func `revises a choice that leaves a constraint unsatisfied`() throws {
+  @Test mutating func `the allocator backtracks when a choice violates a constraint`() throws {
     try offer([device("a", bus: 1), device("b", bus: 2), device("c", bus: 2)])
     try submit("p", [request("x"), request("y")], constraints: [["matchAttribute": "a.test/bus"]])
     #expect(devices(of: "p") == ["b", "c"])
   }
 
-  @Test mutating func `takes the first alternative that is available`() throws {
+  @Test mutating func `the allocator uses the first available alternative`() throws {
     try offer([device("a"), device("b")])
     let options: [JSONValue] = [
       ["name": "three", "deviceClassName": "any", "count": 3],
@@ -99,7 +100,7 @@ import Testing
     #expect(devices(of: "p") == ["a", "b"])
   }
 
-  @Test mutating func `needs a toleration for a tainted device`() throws {
+  @Test mutating func `a tainted device needs a toleration`() throws {
     try offer([device("a").setting(["taints"], [["key": "hot", "effect": "NoSchedule"]])])
     try submit("p", [request()])
     #expect(devices(of: "p") == [])
@@ -107,7 +108,7 @@ import Testing
     #expect(devices(of: "q") == ["a"])
   }
 
-  @Test mutating func `waits for all slices of a pool`() throws {
+  @Test mutating func `the allocator waits for all slices of a pool`() throws {
     try offer([device("a")], slices: 2)
     try submit("p", [request()])
     #expect(devices(of: "p") == [])

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `The answer to why for a user with few rights` {
+@Suite struct `Explanations for a user with limited permissions` {
   private var scene = WhyScene()
 
   private static func inOwnNamespace(_: Kind, _ namespace: String?) -> Bool { namespace != nil }
@@ -13,37 +13,37 @@ import Testing
   private func explain(
     _ kind: Kind, _ name: String, mayList: (Kind, String?) -> Bool
   ) throws -> Explanation {
-    let subject = try #require(scene.world.truth[StorageScene.key(kind, name)])
-    let evidence = try Evidence(about: subject, in: scene.world.truth, mayList: mayList)
-    return Inquiry(
+    let subject = try #require(scene.world.store[StorageScene.key(kind, name)])
+    let evidence = try Evidence(about: subject, in: scene.world.store, mayList: mayList)
+    return Explainer(
       evidence.view, elected: scene.elected, isPartial: evidence.isPartial, now: scene.world.now
     ).explain(subject)
   }
 
-  @Test mutating func `names nothing of another namespace`() throws {
+  @Test mutating func `an explanation reveals nothing from another namespace`() throws {
     scene.run(
       ["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "batch"]],
       WhyScene.workload(.deployment, "report", replicas: 2, cpu: "3")
         .setting(["metadata", "namespace"], "batch"))
     scene.run(podObject("p", requests: ["cpu": "2"]))
-    let whole = try explain(.pod, "p") { _, _ in true }
-    #expect(whole == scene.explain(.pod, "p") && whole.sentence.contains("batch/report"))
+    let complete = try explain(.pod, "p") { _, _ in true }
+    #expect(complete == scene.explain(.pod, "p") && complete.sentence.contains("batch/report"))
     let partial = try explain(.pod, "p", mayList: Self.inOwnNamespace)
     #expect(partial.sentence.contains("2 Insufficient cpu"))
     #expect(!partial.sentence.contains("report") && partial.details.isEmpty)
   }
 
-  @Test mutating func `takes no hidden node for a missing one`() throws {
+  @Test mutating func `a node that the user may not read is not reported as missing`() throws {
     scene.run(WhyScene.workload(.deployment, "web", replicas: 2))
     let partial = try explain(.deployment, "web", mayList: Self.inOwnNamespace)
     #expect(partial.sentence == "deployment/web has 2 of 2 pods available.")
   }
 
-  @Test mutating func `is refused where it would be false`() {
+  @Test mutating func `an explanation is rejected if missing permissions would make it wrong`() {
     scene.run(WhyScene.workload(.deployment, "web"))
-    let lack = #expect(throws: Evidence.Lack.self) {
+    let missing = #expect(throws: Evidence.MissingPermission.self) {
       try explain(.deployment, "web") { kind, _ in kind != .replicaSet }
     }
-    #expect(lack?.kind == .replicaSet)
+    #expect(missing?.kind == .replicaSet)
   }
 }

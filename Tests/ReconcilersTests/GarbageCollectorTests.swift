@@ -10,7 +10,7 @@ import Testing
 /// /docs/concepts/overview/working-with-objects/owners-dependents.
 @Suite struct `The garbage collector` {
   let collector = GarbageCollector()
-  static let gone: JSONValue = "2026-01-01T00:00:00Z"
+  static let deletionTime: JSONValue = "2026-01-01T00:00:00Z"
   typealias Changes = [([String], JSONValue?)]
 
   static func object(
@@ -39,16 +39,18 @@ import Testing
     ]
   }
 
-  static func leaving(_ finalizer: String) -> Changes {
+  static func terminating(_ finalizer: String) -> Changes {
     [
-      (["metadata", "deletionTimestamp"], gone),
+      (["metadata", "deletionTimestamp"], deletionTime),
       (["metadata", "finalizers"], [.string(finalizer)]),
     ]
   }
 
-  func plan(_ object: StoredObject, _ others: [StoredObject] = [], reached: Int64 = .max) -> Plan {
+  func plan(_ object: StoredObject, _ others: [StoredObject] = [], syncedRevision: Int64 = .max)
+    -> Plan
+  {
     var view = ClusterView([object] + others)
-    view.reached = reached
+    view.syncedRevision = syncedRevision
     var context = PlanContext(
       now: WallTime(milliseconds: 1_790_000_000_000), random: PRNG(seed: 1))
     return collector.reconcile(.key(object.key), in: view, context: &context)
@@ -60,7 +62,7 @@ import Testing
     return options.propagation
   }
 
-  /// The uids of the owners that an update leaves.
+  /// Returns the uids of the owners that remain after an update.
   func owners(_ plan: Plan) -> [String]? {
     guard plan.steps.count == 1, case .update(_, let to)? = plan.steps.first?.intents.first else {
       return nil
@@ -74,27 +76,27 @@ import Testing
 
   // MARK: - Background
 
-  @Test func `an object whose owner is there stays`() {
+  @Test func `an object whose owner exists is not deleted`() {
     let pod = Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r")])
     #expect(plan(pod, [Self.object("ReplicaSet", "r")]) == .nothing)
     #expect(plan(Self.object("Pod", "p")) == .nothing)
   }
 
-  @Test func `an object whose owner is gone goes, if the store agrees that it is`() {
+  @Test func `an object whose owner is deleted is deleted, guarded by the owner's absence`() {
     let pod = Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r")])
     let plan = plan(pod)
     #expect(deletion(plan) == .background)
     #expect(plan.steps.first?.guards == [.absent(key(.replicaSet, "r"))])
   }
 
-  @Test func `an owner of the same name but another uid is another object`() {
+  @Test func `an object with the owner's name but another uid is not the owner`() {
     let other = Self.object("ReplicaSet", "r", [(["metadata", "uid"], "new")])
     let plan = plan(Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r")]), [other])
     #expect(deletion(plan) == .background)
     #expect(plan.steps.first?.guards == [.unchanged(other)])
   }
 
-  @Test func `a uid of another kind is no owner`() {
+  @Test func `an object with the owner's uid but another kind is not the owner`() {
     let pod = Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r", uid: "u-d")])
     #expect(deletion(plan(pod, [Self.object("Deployment", "d")])) == .background)
   }
@@ -103,14 +105,14 @@ import Testing
     owner("Widget", "w", version: "example.com/v1"), owner("ReplicaSet", "z", version: "v7"),
     owner("", ""), ["uid": "x"],
   ])
-  func `owners of unknown kinds are never taken for gone`(owner: JSONValue) {
+  func `owners of unknown kinds are never treated as deleted`(owner: JSONValue) {
     #expect(plan(Self.object("Pod", "p", owners: [owner])) == .nothing)
-    // Beside one that is gone, that one alone is taken out.
+    // If another owner is deleted, only that reference is removed.
     let both = Self.object("Pod", "p", owners: [owner, Self.owner("ReplicaSet", "r")])
     #expect(owners(plan(both)) == ObjectMeta(of: both.json).owners.dropLast().map(\.uid))
   }
 
-  @Test func `of several owners one is enough`() {
+  @Test func `one existing owner among several keeps the object`() {
     let pod = Self.object(
       "Pod", "p", owners: [Self.owner("ReplicaSet", "r"), Self.owner("ReplicaSet", "s")])
     let plan = plan(pod, [Self.object("ReplicaSet", "s")])
@@ -118,7 +120,7 @@ import Testing
     #expect(plan.steps.first?.guards == [.absent(key(.replicaSet, "r"))])
   }
 
-  @Test func `an owner in another namespace counts as gone, and that is told`() {
+  @Test func `an owner in another namespace counts as deleted, and causes an Event`() {
     let pod = Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r")])
     let plan = plan(pod, [Self.object("ReplicaSet", "r", in: "b")])
     #expect(deletion(plan) == .background)
@@ -126,37 +128,37 @@ import Testing
     #expect(plan.steps.first?.event?.type == .warning)
   }
 
-  @Test func `an object without namespace is left alone by owners in one`() {
+  @Test func `a cluster-scoped object with a namespaced owner is not collected`() {
     let node = Self.object("Node", "n", in: nil, owners: [Self.owner("ReplicaSet", "r")])
     #expect(plan(node) == .nothing)
     let lost = Self.object("Node", "n", in: nil, owners: [Self.owner("Node", "m", version: "v1")])
     #expect(deletion(plan(lost)) == .background)
   }
 
-  @Test func `more owners than one Txn can prove go in turns`() {
+  @Test func `more deleted owners than one Txn can verify are removed in batches`() {
     let many = (0..<100).map { Self.owner("ReplicaSet", "r\($0)") }
     let plan = plan(Self.object("Pod", "p", owners: many))
     #expect(owners(plan)?.count == 68)
     #expect(plan.steps.first?.guards.count == 32)
   }
 
-  @Test func `what is on its way out already is not deleted again`() {
+  @Test func `a terminating object is not deleted again`() {
     let pod = Self.object(
       "Pod", "p", owners: [Self.owner("ReplicaSet", "r")],
-      [(["metadata", "deletionTimestamp"], Self.gone)])
+      [(["metadata", "deletionTimestamp"], Self.deletionTime)])
     #expect(plan(pod) == .nothing)
   }
 
   // MARK: - Foreground
 
-  @Test func `in the foreground the dependents that block go first`() {
-    let deployment = Self.object("Deployment", "d", Self.leaving("foregroundDeletion"))
+  @Test func `foreground deletion deletes the blocking dependents first`() {
+    let deployment = Self.object("Deployment", "d", Self.terminating("foregroundDeletion"))
     let blocking = Self.object("ReplicaSet", "r", owners: [Self.owner("Deployment", "d")])
     let free = Self.object(
       "ReplicaSet", "f", owners: [Self.owner("Deployment", "d", blocks: false)])
     let pod = Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r")])
     #expect(plan(deployment, [blocking, free]) == .nothing)
-    // One with dependents of its own waits for them in turn.
+    // A dependent with its own dependents is also deleted in the foreground.
     #expect(deletion(plan(blocking, [deployment, pod])) == .foreground)
     #expect(deletion(plan(blocking, [deployment])) == .background)
     #expect(plan(free, [deployment]) == .nothing)
@@ -168,25 +170,25 @@ import Testing
     #expect(to["metadata"]?["finalizers"] == nil)
   }
 
-  @Test func `a view that is behind does not say that no dependent is left`() {
+  @Test func `a stale view does not conclude that no dependent is left`() {
     for finalizer in ["foregroundDeletion", "orphan"] {
-      let owner = Self.object("Deployment", "d", revision: 9, Self.leaving(finalizer))
-      #expect(plan(owner, reached: 8) == .waiting(for: 9))
-      #expect(plan(owner, reached: 9).steps.count == 1)
+      let owner = Self.object("Deployment", "d", revision: 9, Self.terminating(finalizer))
+      #expect(plan(owner, syncedRevision: 8) == .waiting(for: 9))
+      #expect(plan(owner, syncedRevision: 9).steps.count == 1)
     }
   }
 
-  @Test func `of a waiting owner and one that stays, the one that stays keeps the object`() {
-    let waiting = Self.object("ReplicaSet", "r", Self.leaving("foregroundDeletion"))
+  @Test func `an object with one waiting owner and one live owner is not deleted`() {
+    let waiting = Self.object("ReplicaSet", "r", Self.terminating("foregroundDeletion"))
     let pod = Self.object(
       "Pod", "p", owners: [Self.owner("ReplicaSet", "r"), Self.owner("ReplicaSet", "s")])
     #expect(owners(plan(pod, [waiting, Self.object("ReplicaSet", "s")])) == ["u-s"])
   }
 
-  @Test func `owners in a circle do not wait for each other`() {
+  @Test func `owners in a cycle do not wait for each other`() {
     let one = Self.object(
       "ReplicaSet", "one", owners: [Self.owner("ReplicaSet", "two")],
-      Self.leaving("foregroundDeletion"))
+      Self.terminating("foregroundDeletion"))
     let two = Self.object("ReplicaSet", "two", owners: [Self.owner("ReplicaSet", "one")])
     let plan = plan(two, [one])
     guard case .update(_, let to)? = plan.steps.first?.intents.first else {
@@ -196,14 +198,14 @@ import Testing
     #expect(ObjectMeta(of: to).owners.map(\.blocksOwnerDeletion) == [false])
     let own = Self.object(
       "ReplicaSet", "own", owners: [Self.owner("ReplicaSet", "own")],
-      Self.leaving("foregroundDeletion"))
+      Self.terminating("foregroundDeletion"))
     #expect(self.plan(own).steps.count == 1)
   }
 
   // MARK: - Orphaning
 
-  @Test func `orphaning takes the owner out of each dependent, then the finalizer off`() {
-    let set = Self.object("ReplicaSet", "r", Self.leaving("orphan"))
+  @Test func `orphaning removes the owner from each dependent, and then the finalizer`() {
+    let set = Self.object("ReplicaSet", "r", Self.terminating("orphan"))
     let pods = ["p", "q"].map {
       Self.object(
         "Pod", $0, owners: [Self.owner("ReplicaSet", "r"), Self.owner("ReplicaSet", "s")])
@@ -225,29 +227,31 @@ import Testing
 
   // MARK: - Keys
 
-  @Test func `who is to be planned`() {
+  @Test func `a change queues the affected owners and dependents`() {
     let set = Self.object("ReplicaSet", "r")
-    let waiting = Self.object("ReplicaSet", "r", Self.leaving("foregroundDeletion"))
+    let waiting = Self.object("ReplicaSet", "r", Self.terminating("foregroundDeletion"))
     let pod = Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r")])
     let ready = Self.object(
       "Pod", "p", owners: [Self.owner("ReplicaSet", "r")], revision: 6,
       [(["status", "phase"], "Running")])
     let view = ClusterView([pod])
-    #expect(collector.keys(old: nil, new: pod, in: ClusterView([pod, set])) == [.key(pod.key)])
-    #expect(collector.keys(old: pod, new: ready, in: ClusterView([ready, set])) == [])
-    #expect(collector.keys(old: set, new: nil, in: view) == [.key(pod.key)])
     #expect(
-      collector.keys(old: set, new: waiting, in: ClusterView([pod, waiting]))
+      collector.affectedKeys(old: nil, new: pod, in: ClusterView([pod, set])) == [.key(pod.key)])
+    #expect(collector.affectedKeys(old: pod, new: ready, in: ClusterView([ready, set])) == [])
+    #expect(collector.affectedKeys(old: set, new: nil, in: view) == [.key(pod.key)])
+    #expect(
+      collector.affectedKeys(old: set, new: waiting, in: ClusterView([pod, waiting]))
         == [.key(set.key), .key(pod.key)])
-    #expect(collector.keys(old: pod, new: nil, in: ClusterView([waiting])) == [.key(set.key)])
+    #expect(
+      collector.affectedKeys(old: pod, new: nil, in: ClusterView([waiting])) == [.key(set.key)])
   }
 
-  // MARK: - Histories
+  // MARK: - Randomized scenarios
 
   static let propagations: [DeleteOptions.Propagation] = [.background, .foreground, .orphan]
 
   @Test(arguments: 1...9 as ClosedRange<UInt64>)
-  func `a deployment goes as it was asked to, however late the views`(seed: UInt64) {
+  func `a deployment is deleted with its propagation policy, even with stale views`(seed: UInt64) {
     let propagation = Self.propagations[Int(seed) % 3]
     var world = World(
       [DeploymentReconciler(), GarbageCollector(), ReplicaSetReconciler()], seed: seed)
@@ -273,24 +277,24 @@ import Testing
         #expect(view.objects(.pod).isEmpty, "revision \(revision)")
       }
     }
-    let sets = world.truth.objects(.replicaSet).map(\.meta.uid)
+    let sets = world.store.objects(.replicaSet).map(\.meta.uid)
     world.delete(key, DeleteOptions(propagation: propagation))
-    world.settle()
-    #expect(world.truth[key] == nil)
+    world.runUntilIdle()
+    #expect(world.store[key] == nil)
     switch propagation {
     case .background, .foreground:
-      #expect(world.truth.objects(.replicaSet).isEmpty)
-      #expect(world.truth.objects(.pod).isEmpty)
+      #expect(world.store.objects(.replicaSet).isEmpty)
+      #expect(world.store.objects(.pod).isEmpty)
     case .orphan:
-      #expect(world.truth.objects(.replicaSet).allSatisfy { $0.meta.owners.isEmpty })
-      #expect(Set(sets).isSubset(of: world.truth.objects(.replicaSet).map(\.meta.uid)))
-      #expect(world.truth.objects(.pod).count == (sets.isEmpty ? 0 : 4))
+      #expect(world.store.objects(.replicaSet).allSatisfy { $0.meta.owners.isEmpty })
+      #expect(Set(sets).isSubset(of: world.store.objects(.replicaSet).map(\.meta.uid)))
+      #expect(world.store.objects(.pod).count == (sets.isEmpty ? 0 : 4))
     }
     #expect(propagation != .foreground || ended > 0)
   }
 
   @Test(arguments: 1...10 as ClosedRange<UInt64>)
-  func `nothing with an owner is ever removed by a view that lags`(seed: UInt64) {
+  func `a stale view never deletes an object that has an owner`(seed: UInt64) {
     var world = World([GarbageCollector(), ReplicaSetReconciler()], seed: seed)
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
     for number in 0..<4 {
@@ -312,7 +316,7 @@ import Testing
       #expect(count >= most, "revision \(revision)")
       most = count
     }
-    world.settle()
+    world.runUntilIdle()
     #expect(most == 12)
   }
 }

@@ -7,7 +7,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `The reconciler of network policies` {
+@Suite struct `The NetworkPolicy reconciler` {
   private let pod = ObjectKey(.pod, namespace: "x", name: "a")
   private let policy = ObjectKey(.networkPolicy, namespace: "x", name: "p")
 
@@ -19,17 +19,17 @@ import Testing
   }
 
   private func settledKeys(_ world: inout World) -> [String] {
-    world.settle(nodes: false)
-    return world.truth.objects(in: .network).map {
+    world.runUntilIdle(nodes: false)
+    return world.store.objects(in: .network).map {
       $0.key.bytes.dropFirst(PolicyKey.prefix.count).text
     }
   }
 
-  @Test func `writes the peers before the first policies, which do not race for them`() {
+  @Test func `peer records are written before the first policies`() {
     for seed in 1...10 as ClosedRange<UInt64> {
       var world = World([NetworkPolicyReconciler()], seed: seed)
       world.create(object(ObjectKey(.namespace, name: "x")))
-      world.settle(nodes: false)
+      world.runUntilIdle(nodes: false)
       world.check = { view, _ in
         #expect(view.objects(in: .network).isEmpty || view[.policy(.namespace("x"))] != nil)
       }
@@ -38,11 +38,11 @@ import Testing
         world.create(object(key, ["podSelector": [:]]))
       }
       #expect(settledKeys(&world).count == 21)
-      #expect(world.refusals == 0)
+      #expect(world.conflictCount == 0)
     }
   }
 
-  @Test func `keeps records only beside a policy, and misses no pod while that is replaced`() {
+  @Test func `records exist only with a policy, and no pod is missed while it is replaced`() {
     for seed in 1...60 as ClosedRange<UInt64> {
       var world = World([NetworkPolicyReconciler()], seed: seed)
       world.create(object(ObjectKey(.namespace, name: "x")))

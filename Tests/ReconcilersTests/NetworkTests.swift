@@ -7,7 +7,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `The reconcilers of the network` {
+@Suite struct `The network reconcilers` {
   private let service = ObjectKey(.service, namespace: "kube-system", name: "db")
   private let endpoints = ObjectKey(.endpoints, namespace: "kube-system", name: "db")
   private let dns = ObjectKey(.service, namespace: "kube-system", name: "kube-dns")
@@ -19,7 +19,7 @@ import Testing
     ]
   }
 
-  /// Makes a cluster with one Service, which has no selector and has the name server's address.
+  /// Creates a cluster with one Service, which has no selector and has the DNS server's address.
   private func world(_ reconcilers: any Reconciler..., seed: UInt64 = 1) -> World {
     var world = World(reconcilers, seed: seed)
     world.create(object(ObjectKey(.namespace, name: "kube-system"), "spec", [:]))
@@ -28,13 +28,13 @@ import Testing
   }
 
   private func keys(_ world: World) -> [String] {
-    world.truth.objects(in: .network).map(\.key.bytes.text)
+    world.store.objects(in: .network).map(\.key.bytes.text)
   }
 
-  /// Returns the IPv4 endpoints that the records give to the Service.
+  /// Returns the Service's IPv4 endpoints in the records.
   private func backends(_ world: World) -> [String] {
     var found: [String] = []
-    let records = world.truth.endpointsRecords(
+    let records = world.store.endpointsRecords(
       of: ServiceName(namespace: "kube-system", name: "db"))
     for case .endpoints(_, _, let slice?) in records.compactMap(\.networkRecord) {
       for case .v4(let address) in slice.endpoints.map(\.address) {
@@ -44,7 +44,7 @@ import Testing
     return found.sorted()
   }
 
-  @Test func `records follow their objects, however late the reconciler sees them`() {
+  @Test func `records follow their objects, even with stale views`() {
     let slice = ObjectKey(.endpointSlice, namespace: "kube-system", name: "own")
     let node = ObjectKey(.node, name: "n1")
     for seed in 1...20 as ClosedRange<UInt64> {
@@ -56,7 +56,7 @@ import Testing
         world.edit(slice, ["endpoints"], [["addresses": [.string("192.0.2.\(number)")]]])
         world.run(steps: Int(seed))
       }
-      world.settle()
+      world.runUntilIdle()
       #expect(backends(world) == ["192.0.2.3:5432"])
       let expected = ["endpoints/kube-system/db/own", "nodes/n1", "services/kube-system/db"]
       #expect(keys(world) == expected.map { "/network/" + $0 })
@@ -65,32 +65,32 @@ import Testing
         world.edit(key, ["metadata", "annotations"], ["a": "b"])
       }
       let revision = world.revision
-      world.settle()
+      world.runUntilIdle()
       #expect(world.revision == revision)
 
       for key in [service, slice, node] { world.delete(key) }
-      world.settle()
+      world.runUntilIdle()
       #expect(keys(world).isEmpty)
     }
   }
 
-  @Test func `stale and damaged records are mended, and drains are left alone`() {
+  @Test func `stale and corrupt records are fixed, and drain keys are not modified`() {
     var world = world(NetworkReconciler())
-    world.settle()
+    world.runUntilIdle()
     let key = NetworkKey.service(ServiceName(namespace: "kube-system", name: "db"))
-    let sound = world.truth[.record(key)]
+    let sound = world.store[.record(key)]
     world.apply(
       Step([
         .putRecord(key, "damaged", from: sound), .putRecord(.node("gone"), "", from: nil),
-        .mark(.drain(uid: "u")),
+        .putMarker(.drain(uid: "u")),
       ]))
-    world.settle()
+    world.runUntilIdle()
     #expect(keys(world) == ["/network/drains/u", "/network/services/kube-system/db"])
-    #expect(world.truth[.record(key)]?.value == sound?.value)
+    #expect(world.store[.record(key)]?.value == sound?.value)
   }
 
   /// See "EndpointSlice mirroring" in Kubernetes' concepts.
-  @Test func `hand-written Endpoints are mirrored, until a reason not to comes up`() {
+  @Test func `manually created Endpoints are mirrored only while mirroring applies`() {
     let reasons: [(inout World) -> Void] = [
       { $0.delete(service) }, { $0.delete(endpoints) },
       { $0.edit(service, ["spec", "selector"], ["app": "db"]) },
@@ -105,28 +105,28 @@ import Testing
       let collector = GarbageCollector(kinds: [.endpoints, .endpointSlice])
       var world = world(EndpointsMirror(), NetworkReconciler(), collector, seed: seed)
       world.create(object(endpoints, "subsets", [subset, subset, another]))
-      world.settle()
+      world.runUntilIdle()
       #expect(backends(world) == ["192.0.2.1:1", "192.0.2.2:1", "192.0.2.3:2"])
-      #expect(world.truth.objects(.endpointSlice).count == 3)
+      #expect(world.store.objects(.endpointSlice).count == 3)
 
       world.edit(endpoints, ["subsets"], [another.setting(["ports"], [["port": 1]])])
-      world.settle()
-      for key in world.truth.objects(.endpointSlice).compactMap(\.objectKey) { world.delete(key) }
-      world.settle()
+      world.runUntilIdle()
+      for key in world.store.objects(.endpointSlice).compactMap(\.objectKey) { world.delete(key) }
+      world.runUntilIdle()
       #expect(backends(world) == ["192.0.2.3:1"])
 
       reason(&world)
-      world.settle()
-      #expect(world.truth.objects(.endpointSlice).isEmpty && backends(world).isEmpty)
+      world.runUntilIdle()
+      #expect(world.store.objects(.endpointSlice).isEmpty && backends(world).isEmpty)
     }
   }
 
-  @Test func `kube-dns is made where DNS runs, once its address and its name are free`() {
+  @Test func `kube-dns is created if DNS is enabled, once its address and name are free`() {
     for isEnabled in [true, false] {
       var world = world(DNSServiceReconciler(isEnabled: isEnabled))
       func settledAddress() -> String? {
-        world.settle()
-        return world.truth[dns]?.json["spec"]?["clusterIP"]?.string
+        world.runUntilIdle()
+        return world.store[dns]?.json["spec"]?["clusterIP"]?.string
       }
       #expect(settledAddress() == nil)
       world.create(object(dns, "spec", ["clusterIP": "10.96.0.11", "ports": [["port": 53]]]))

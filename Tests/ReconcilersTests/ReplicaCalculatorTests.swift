@@ -6,9 +6,9 @@ import Testing
 
 @testable import Reconcilers
 
-/// The expected sizes are worked out by hand from Kubernetes' "Algorithm details".
+/// The expected sizes are calculated by hand from Kubernetes' "Algorithm details".
 @Suite struct `The replicas that a metric asks for` {
-  /// A pod; times are seconds ago.
+  /// A pod of the target. Times are in seconds ago.
   fileprivate struct Member {
     var millicores: Int64?
     var phase = "Running"
@@ -24,7 +24,8 @@ import Testing
     WallTime(milliseconds: (1_790_000_000 - seconds) * 1000)
   }
 
-  /// Returns the size, or the failure's message. A container `side` uses `side`, if that is given.
+  /// Returns the proposed size, or the failure's message. If `side` is given, it is the usage of a
+  /// second container.
   private func outcome(
     _ members: [Member], _ metric: JSONValue = AutoscaledWorld.halfOfRequest,
     spec: JSONValue = AutoscaledWorld.podSpec, side: Usage? = nil, current: Int64? = nil
@@ -65,7 +66,7 @@ import Testing
     }
   }
 
-  @Test func `depend on which pods count`() throws {
+  @Test func `the proposed replica count depends on which pods are counted`() throws {
     let cases: [(String, [Member], String)] = [
       ("twice the target", [80, 120], "4"), ("a tenth above", [55, 55], "2"),
       ("more than a tenth above", [56, 56], "3"),
@@ -93,7 +94,7 @@ import Testing
     #expect(try outcome([starting], memory) == "2")
   }
 
-  @Test func `depend on which containers count`() throws {
+  @Test func `the proposed replica count depends on which containers are counted`() throws {
     func metric(of container: JSONValue) -> JSONValue {
       let source: JSONValue = [
         "name": "cpu", "container": container, "target": ["averageUtilization": 50],
@@ -104,9 +105,9 @@ import Testing
     let sidecar: JSONValue = ["name": "side", "restartPolicy": "Always"]
     let requests: JSONValue = ["requests": ["cpu": "300m"]]
     let vague = AutoscaledWorld.podSpec.setting(["initContainers"], [sidecar])
-    let whole = vague.setting(
+    let complete = vague.setting(
       ["initContainers"], [["name": "setup"], sidecar.setting(["resources"], requests)])
-    #expect(try outcome([500], spec: whole, side: side) == "3")
+    #expect(try outcome([500], spec: complete, side: side) == "3")
     #expect(try outcome([500], spec: vague.setting(["resources"], requests), side: side) == "4")
     #expect(try outcome([500], metric(of: "main"), spec: vague, side: side) == "10")
     #expect(try outcome([500], spec: vague).hasSuffix("for cpu in container side of Pod p"))

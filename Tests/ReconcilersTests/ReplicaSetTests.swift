@@ -86,25 +86,27 @@ import Testing
     return to["status"]?.object
   }
 
-  // MARK: - Pods made
+  // MARK: - Creating pods
 
-  @Test func `slows down when its pods keep being rejected`() {
+  @Test func `pod creation backs off when the pods keep being rejected`() {
     let rows: [(failed: Int, age: Int64, wait: Int64?)] = [
       (5, 0, nil), (6, 0, 1), (6, 1, nil), (10, 1, 3), (200, 10, 50), (200, 601, nil),
     ]
     for row in rows {
-      let birth = JSONValue.string(now.adding(seconds: -row.age).rfc3339)
+      let creationTime = JSONValue.string(now.adding(seconds: -row.age).rfc3339)
       let pods = (0..<row.failed).map {
-        pod("p\($0)", node: "n1", phase: "Failed", [(["metadata", "creationTimestamp"], birth)])
+        pod(
+          "p\($0)", node: "n1", phase: "Failed",
+          [(["metadata", "creationTimestamp"], creationTime)])
       }
       let plan = plan([set(2)] + pods)
-      let made = plan.steps.count { $0.event?.reason == "SuccessfulCreate" }
-      #expect(made == (row.wait == nil ? 2 : 0), "\(row)")
-      #expect(plan.lookAgain == row.wait.map { .seconds($0) }, "\(row)")
+      let created = plan.steps.count { $0.event?.reason == "SuccessfulCreate" }
+      #expect(created == (row.wait == nil ? 2 : 0), "\(row)")
+      #expect(plan.requeueAfter == row.wait.map { .seconds($0) }, "\(row)")
     }
   }
 
-  @Test func `missing pods are made from the template, each in a Txn of its own`() throws {
+  @Test func `missing pods are created from the template, each in its own Txn`() throws {
     let plan = plan([set(3), running("one")])
     #expect(plan.order == .independent)
     #expect(plan.steps.count == 2)
@@ -135,41 +137,41 @@ import Testing
     #expect(names.count == 2)
   }
 
-  @Test func `at most 500 at once`() {
+  @Test func `one plan creates at most 500 pods`() {
     #expect(plan([set(1200)]).steps.count == 500)
   }
 
-  @Test func `ended and terminating pods are not counted; failed ones are replaced`() {
-    let leaving = pod(
+  @Test func `terminal and terminating pods are not counted, and failed ones are replaced`() {
+    let terminating = pod(
       "leaving", node: "n1", phase: "Running",
       [(["metadata", "deletionTimestamp"], "2026-01-01T00:00:00Z")])
     let plan = plan([
-      set(2), running("one"), leaving, pod("failed", node: "n1", phase: "Failed"),
+      set(2), running("one"), terminating, pod("failed", node: "n1", phase: "Failed"),
       pod("done", node: "n1", phase: "Succeeded"),
     ])
     #expect(plan.steps.count == 1)
     #expect(plan.steps.first?.event?.reason == "SuccessfulCreate")
   }
 
-  @Test func `while it is being deleted it only counts its pods`() {
-    let leaving = set(3, [(["metadata", "deletionTimestamp"], "2026-01-01T00:00:00Z")])
-    let plan = plan([leaving, running("p"), pod("orphan", owner: nil)])
+  @Test func `a ReplicaSet that is being deleted only updates its pod counts`() {
+    let terminating = set(3, [(["metadata", "deletionTimestamp"], "2026-01-01T00:00:00Z")])
+    let plan = plan([terminating, running("p"), pod("orphan", owner: nil)])
     #expect(plan.steps.count == 1)
     #expect(written(plan)?["replicas"] == 1 && written(plan)?["readyReplicas"] == 1)
   }
 
-  @Test func `nothing is done for what is no ReplicaSet`() {
+  @Test func `a key that is not a ReplicaSet causes no write`() {
     #expect(plan([]) == .nothing)
     var context = PlanContext(now: now, random: PRNG(seed: 1))
     #expect(reconciler.reconcile(.everything, in: ClusterView(), context: &context) == .nothing)
   }
 
-  @Test func `no pods are tried in a namespace on its way out`() {
-    let leaving = StoredObject.of([
+  @Test func `no pods are created in a terminating namespace`() {
+    let terminating = StoredObject.of([
       "apiVersion": "v1", "kind": "Namespace",
       "metadata": ["name": "a", "deletionTimestamp": "2026-01-01T00:00:00Z"],
     ])
-    let plan = plan([set(3), leaving])
+    let plan = plan([set(3), terminating])
     #expect(plan.steps.allSatisfy { $0.event == nil })
     #expect(written(plan)?["observedGeneration"] == 3)
   }
@@ -181,7 +183,7 @@ import Testing
       (["spec", "selector", "matchLabels"], ["app": "other"]),
       (["spec", "template", "metadata", "labels"], [1]), (["spec", "template"], 5),
     ] as [([String], JSONValue?)])
-  func `a nonsense object is left alone`(path: [String], value: JSONValue?) {
+  func `a malformed ReplicaSet causes no write`(path: [String], value: JSONValue?) {
     #expect(plan([set(3, [(path, value)]), running("one")]) == .nothing)
   }
 
@@ -189,9 +191,9 @@ import Testing
 
   @Test func `a matching pod without controller is adopted, a terminating one is not`() throws {
     let orphan = pod("orphan", owner: nil)
-    let leaving = pod(
+    let terminating = pod(
       "leaving", owner: nil, [(["metadata", "deletionTimestamp"], "2026-01-01T00:00:00Z")])
-    let plan = plan([set(1), orphan, leaving, pod("other", owner: nil, labels: ["app": "db"])])
+    let plan = plan([set(1), orphan, terminating, pod("other", owner: nil, labels: ["app": "db"])])
     #expect(plan.steps.count == 1)
     guard case .update(orphan, let to)? = plan.steps.first?.intents.first else {
       Issue.record("no adoption")
@@ -201,17 +203,17 @@ import Testing
     #expect(plan.steps.first?.guards == [.unchanged(set(1))])
   }
 
-  @Test func `a pod of another controller is left alone`() {
+  @Test func `a pod of another controller is not adopted`() {
     let plan = plan([set(1), pod("theirs", owner: "other")])
     #expect(plan.steps.count == 1)
     #expect(plan.steps.first?.event?.reason == "SuccessfulCreate")
   }
 
-  @Test func `a pod whose labels match no longer is released, and one made in its place`() {
-    let strayed = pod("strayed", labels: ["app": "debug"])
-    let plan = plan([set(1), strayed])
+  @Test func `a pod whose labels no longer match is released and replaced`() {
+    let relabeled = pod("strayed", labels: ["app": "debug"])
+    let plan = plan([set(1), relabeled])
     #expect(plan.steps.count == 2)
-    guard case .update(strayed, let to)? = plan.steps.first?.intents.first else {
+    guard case .update(relabeled, let to)? = plan.steps.first?.intents.first else {
       Issue.record("no release")
       return
     }
@@ -219,29 +221,29 @@ import Testing
     #expect(plan.steps.last?.event?.reason == "SuccessfulCreate")
   }
 
-  @Test func `who is to be planned when a pod changes`() {
+  @Test func `a pod change queues its owner, or the sets that could adopt it`() {
     let view = ClusterView([set(1), pod("own")])
     let other = pod("x", owner: "elsewhere")
     let own = pod("own")
     let orphan = pod("y", owner: nil)
     let foreign = pod("z", owner: nil, labels: ["app": "db"])
-    #expect(reconciler.keys(old: nil, new: own, in: view) == [key])
-    #expect(reconciler.keys(old: own, new: nil, in: view) == [key])
-    #expect(reconciler.keys(old: own, new: own, in: view) == [key])
-    #expect(reconciler.keys(old: nil, new: other, in: view) == [])
-    #expect(reconciler.keys(old: nil, new: orphan, in: view) == [key])
-    #expect(reconciler.keys(old: nil, new: foreign, in: view) == [])
-    #expect(reconciler.keys(old: own, new: foreign, in: view) == [key])
-    #expect(reconciler.keys(old: nil, new: set(1), in: view) == [key])
+    #expect(reconciler.affectedKeys(old: nil, new: own, in: view) == [key])
+    #expect(reconciler.affectedKeys(old: own, new: nil, in: view) == [key])
+    #expect(reconciler.affectedKeys(old: own, new: own, in: view) == [key])
+    #expect(reconciler.affectedKeys(old: nil, new: other, in: view) == [])
+    #expect(reconciler.affectedKeys(old: nil, new: orphan, in: view) == [key])
+    #expect(reconciler.affectedKeys(old: nil, new: foreign, in: view) == [])
+    #expect(reconciler.affectedKeys(old: own, new: foreign, in: view) == [key])
+    #expect(reconciler.affectedKeys(old: nil, new: set(1), in: view) == [key])
   }
 
-  // MARK: - Surplus
+  // MARK: - Excess pods
 
   func victim(_ left: StoredObject, _ right: StoredObject) -> [String] {
     deleted(plan([set(1), left, right]))
   }
 
-  @Test func `the surplus goes in Kubernetes' order`() {
+  @Test func `excess pods are deleted in Kubernetes' order`() {
     let bound = pod("a", node: "n1")
     #expect(victim(bound, pod("b")) == ["b"])
     let unknown = pod("b", node: "n1", phase: "Unknown")
@@ -260,7 +262,7 @@ import Testing
     }
     #expect(victim(cost("a", "5"), cost("b", "-5")) == ["b"])
     #expect(victim(cost("a", "5"), running("b")) == ["b"])
-    // Not a number as Kubernetes takes it: as if it were not there.
+    // A value that Kubernetes does not accept as a number is ignored.
     #expect(victim(cost("a", "-1"), cost("b", "+7")) == ["a"])
     #expect(victim(cost("a", "1"), cost("b", "07")) == ["b"])
     #expect(
@@ -276,14 +278,14 @@ import Testing
         ])
     }
     #expect(victim(restarted("a", 1), restarted("b", 3)) == ["b"])
-    func born(_ name: String, _ time: JSONValue?) -> StoredObject {
+    func created(_ name: String, _ time: JSONValue?) -> StoredObject {
       pod(name, node: "n1", phase: "Running", [(["metadata", "creationTimestamp"], time)])
     }
-    #expect(victim(born("a", "2026-01-01T00:00:00Z"), born("b", nil)) == ["b"])
+    #expect(victim(created("a", "2026-01-01T00:00:00Z"), created("b", nil)) == ["b"])
     #expect(victim(running("b"), running("a")) == ["a"])
   }
 
-  @Test func `the node with more pods of the deployment gives first`() {
+  @Test func `pods are deleted first from the node with more pods of the deployment`() {
     let deployment: JSONValue = [
       [
         "apiVersion": "apps/v1", "kind": "Deployment", "name": "web", "uid": "d",
@@ -304,7 +306,7 @@ import Testing
     #expect(deleted(plan([owned, sibling, one, two, theirs])) == ["two"])
   }
 
-  @Test func `what is deleted is told, and only while the number holds`() {
+  @Test func `a pod deletion records an Event, and is guarded by the ReplicaSet`() {
     let plan = plan([set(0), running("one")])
     #expect(plan.steps.first?.event?.message == "Deleted pod: one")
     #expect(plan.steps.first?.event?.reason == "SuccessfulDelete")
@@ -313,7 +315,7 @@ import Testing
 
   // MARK: - Status
 
-  @Test func `the status counts, and is written only when it differs`() throws {
+  @Test func `the status has the pod counts, and is written only when it changes`() throws {
     let pods = [
       running("one"), pod("two", node: "n1", phase: "Running", readySince: 2),
       pod("three", labels: ["app": "web", "tier": "x"]),
@@ -326,22 +328,22 @@ import Testing
         "extra": "kept", "replicas": 3, "fullyLabeledReplicas": 1, "readyReplicas": 2,
         "availableReplicas": 1, "observedGeneration": 3, "terminatingReplicas": 0,
       ])
-    #expect(plan.lookAgain == .seconds(3))
+    #expect(plan.requeueAfter == .seconds(3))
     let second = set(3, [(["spec", "minReadySeconds"], 5), (["status"], .object(status))])
     let again = self.plan([second] + pods)
     #expect(again.steps == [])
-    #expect(again.lookAgain == .seconds(3))
+    #expect(again.requeueAfter == .seconds(3))
   }
 
-  @Test func `zero counts are left out, replicas is not`() throws {
+  @Test func `zero counts are omitted from the status, except for replicas`() throws {
     let status = try #require(written(plan([set(0)])))
     #expect(.object(status) == ["replicas": 0, "terminatingReplicas": 0, "observedGeneration": 3])
   }
 
-  // MARK: - Histories
+  // MARK: - Randomized scenarios
 
   @Test(arguments: 1...20 as ClosedRange<UInt64>)
-  func `however late its views, pods never exceed what was asked`(seed: UInt64) {
+  func `the pods never exceed the desired replicas, even with stale views`(seed: UInt64) {
     var world = World([reconciler], seed: seed)
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
     world.create(.object(set(4, [(["metadata", "uid"], nil)]).json))
@@ -351,37 +353,37 @@ import Testing
       let count = view.objects(.pod).count(where: \.isActivePod)
       #expect(count <= most)
     }
-    world.settle()
-    #expect(world.truth.objects(.pod).count == 4)
+    world.runUntilIdle()
+    #expect(world.store.objects(.pod).count == 4)
     world.check = { _, _ in }
     for replicas: Int64 in [9, 2, 5] {
-      most = max(world.truth.objects(.pod).count, Int(replicas))
+      most = max(world.store.objects(.pod).count, Int(replicas))
       world.edit(key, ["spec", "replicas"], .number(replicas))
       world.run(steps: 20)
-      if let pod = world.truth.objects(.pod).first(where: \.isActivePod) {
+      if let pod = world.store.objects(.pod).first(where: \.isActivePod) {
         world.delete(ObjectKey(.pod, namespace: "a", name: pod.meta.name))
       }
-      world.settle()
-      #expect(world.truth.objects(.pod).count == Int(replicas))
-      let status = world.truth[key]?.json["status"]
+      world.runUntilIdle()
+      #expect(world.store.objects(.pod).count == Int(replicas))
+      let status = world.store[key]?.json["status"]
       #expect(status?["replicas"] == .number(replicas))
       #expect(status?["availableReplicas"] == .number(replicas))
-      #expect(status?["observedGeneration"]?.int64 == world.truth[key]?.meta.generation)
+      #expect(status?["observedGeneration"]?.int64 == world.store[key]?.meta.generation)
     }
-    // Until its namespace is in the view, a pod is refused and tried again.
+    // Until its namespace is in the view, a pod is rejected and retried.
     #expect(world.rejections.allSatisfy { $0 == .notFound(.namespace, name: "a") })
   }
 
-  @Test func `the end of a history stays as it is`() {
+  @Test func `a converged ReplicaSet causes no further writes`() {
     var world = World([reconciler])
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
     world.create(.object(set(3, [(["metadata", "uid"], nil)]).json))
-    world.settle()
+    world.runUntilIdle()
     let revision = world.revision
-    world.pass(seconds: 3600)
-    world.settle()
+    world.advanceTime(seconds: 3600)
+    world.runUntilIdle()
     #expect(world.revision == revision)
-    // Per pod: made, bound, ready; and statuses that say so.
+    // Each pod is created, bound and marked ready, and the status is updated accordingly.
     #expect(revision <= 2 + 3 * 3 + 3 * 2 + 1)
   }
 }

@@ -5,10 +5,12 @@ import Testing
 
 @testable import Reconcilers
 
-/// The decisions are those of `The replicaset reconciler`, here for the other kind.
+/// The same decisions as in `The replicaset reconciler`, for ReplicationControllers.
 @Suite struct `A ReplicationController` {
   @Test(arguments: [false, true])
-  func `adopts, makes, releases and deletes pods by its plain selector`(restarts: Bool) {
+  func `a ReplicationController adopts, creates, releases and deletes pods by selector`(
+    restarts: Bool
+  ) {
     var world = World([ReplicaSetReconciler.replicationControllers, ReplicaSetReconciler()])
     world.restartsAfterEachWrite = restarts
     let key = ObjectKey(.replicationController, namespace: "a", name: "web")
@@ -19,7 +21,7 @@ import Testing
       "apiVersion": "v1", "kind": "Pod", "spec": spec,
       "metadata": ["name": "stray", "namespace": "a", "labels": ["app": "web"]],
     ])
-    world.settle()
+    world.runUntilIdle()
     world.create([
       "apiVersion": "v1", "kind": "ReplicationController",
       "metadata": ["name": "web", "namespace": "a"],
@@ -31,11 +33,11 @@ import Testing
     ]
     for row in rows {
       world.edit(row.0, row.path, row.value)
-      world.settle()
-      let owners = world.truth.objects(.pod).map(\.meta.controller?.kind)
+      world.runUntilIdle()
+      let owners = world.store.objects(.pod).map(\.meta.controller?.kind)
       #expect(owners.count { $0 == "ReplicationController" } == row.owned)
       #expect(owners.count { $0 == nil } == row.free)
-      #expect(world.truth[key]?.json["status"]?["availableReplicas"]?.int64 == row.owned)
+      #expect(world.store[key]?.json["status"]?["availableReplicas"]?.int64 == row.owned)
     }
   }
 }

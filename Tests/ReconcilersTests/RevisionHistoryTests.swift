@@ -13,14 +13,14 @@ import Testing
 
   /// Returns each revision's number and image.
   private func history(_ set: SetWorld) -> [String] {
-    set.world.truth.objects(.controllerRevision).map { revision in
+    set.world.store.objects(.controllerRevision).map { revision in
       let containers = revision.json["data"]?["spec"]?["template"]?["spec"]?["containers"]?.array
       return "\(revision.json["revision"]?.int64 ?? 0) \(containers?.first?["image"]?.string ?? "")"
     }.sorted()
   }
 
   @Test(arguments: SetWorld.seeds)
-  func `going back renumbers, and only unused revisions are trimmed`(seed: UInt64) {
+  func `a rollback renumbers the revision, and only unused revisions are deleted`(seed: UInt64) {
     for (controller, spec) in sets {
       var set = SetWorld(controller, spec: spec, seed: seed)
       set.roll(to: "b")
@@ -37,9 +37,9 @@ import Testing
   @Test func `revision numbers increase beyond 32 bits`() throws {
     for (controller, spec) in sets {
       var set = SetWorld(controller, spec: spec, seed: 1)
-      let first = try #require(set.world.truth.objects(.controllerRevision).first?.objectKey)
+      let first = try #require(set.world.store.objects(.controllerRevision).first?.objectKey)
       set.world.edit(first, ["revision"], 2_147_483_647)
-      set.settle()
+      set.runUntilIdle()
       set.roll(to: "b")
       set.roll(to: "c")
       #expect(history(set).suffix(2) == ["2147483648 b", "2147483649 c"])
@@ -47,13 +47,13 @@ import Testing
   }
 
   @Test(arguments: SetWorld.seeds)
-  func `a name that is taken counts as a collision`(seed: UInt64) throws {
+  func `a revision name that is in use counts as a collision`(seed: UInt64) throws {
     for (controller, spec) in sets {
       var set = SetWorld(controller, spec: spec, seed: seed)
-      let first = try #require(set.world.truth.objects(.controllerRevision).first?.objectKey)
+      let first = try #require(set.world.store.objects(.controllerRevision).first?.objectKey)
       set.roll(to: "b")
       set.world.edit(first, ["metadata", "labels", "app"], "other")
-      set.settle()
+      set.runUntilIdle()
       set.roll(to: "a")
       #expect(set.status?["collisionCount"] == 1)
       #expect(history(set) == ["1 a", "2 b", "3 a"])
@@ -62,22 +62,22 @@ import Testing
   }
 
   @Test(arguments: SetWorld.seeds)
-  func `a set that is made anew adopts its orphans and restarts none`(seed: UInt64) {
+  func `a recreated set adopts its orphaned pods and restarts none`(seed: UInt64) {
     for (controller, spec) in sets {
       var set = SetWorld(controller, spec: spec, seed: seed)
       let before = set.pods.map(\.meta.uid)
       set.world.delete(set.key, DeleteOptions(propagation: .orphan))
-      set.settle()
+      set.runUntilIdle()
       set.world.create(SetScene.manifest(controller.kind, spec))
-      set.settle()
+      set.runUntilIdle()
       #expect(set.pods.map(\.meta.uid) == before)
       set.world.delete(set.key, DeleteOptions(propagation: .foreground))
-      set.settle()
+      set.runUntilIdle()
       #expect(set.pods.isEmpty && history(set).isEmpty && set.status == nil)
     }
   }
 
-  @Test func `a selector that names one of the controller's labels makes nothing without end`() {
+  @Test func `a selector that uses a controller label does not cause endless creations`() {
     let rows: [(any SetController, label: JSONValue, revisions: Int)] = [
       (StatefulSetReconciler(), "controller.kubernetes.io/hash", 0),
       (DaemonSetReconciler(), "controller-revision-hash", 0),
@@ -87,7 +87,7 @@ import Testing
       let selector: JSONValue = ["matchExpressions": [["key": label, "operator": "DoesNotExist"]]]
       let set = SetWorld(controller, spec: ["selector": selector], seed: 1)
       #expect(set.pods.isEmpty && history(set).count == revisions)
-      #expect(set.world.truth.objects(.event).map { $0.json["reason"] } == ["FailedCreate"])
+      #expect(set.world.store.objects(.event).map { $0.json["reason"] } == ["FailedCreate"])
     }
   }
 }

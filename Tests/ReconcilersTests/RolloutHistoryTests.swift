@@ -6,9 +6,9 @@ import Testing
 
 @testable import Reconcilers
 
-/// Rollouts from end to end: the deployment and replicaset reconcilers on one store, each with
-/// views that are late by their own pace, and what a Deployment promises checked at every revision.
-@Suite struct `Histories of rollouts` {
+/// End-to-end rollouts: the deployment and replicaset reconcilers share one store, their views lag
+/// independently, and the Deployment's guarantees are checked at every revision.
+@Suite struct `Randomized rollouts` {
   let key = ObjectKey(.deployment, namespace: "a", name: "web")
 
   func world(_ seed: UInt64, strategy: JSONValue, replicas: Int64 = 8) -> World {
@@ -53,7 +53,7 @@ import Testing
   }
 
   static let strategies: [(surge: JSONValue, unavailable: JSONValue, more: Int, less: Int)] = [
-    // Of 8 pods.
+    // The bounds are for 8 pods.
     ("25%", "25%", 2, 2), (1, 0, 1, 0), (0, 1, 0, 1), ("0%", "10%", 0, 1), ("100%", 0, 8, 0),
     (3, "50%", 3, 4),
   ]
@@ -70,35 +70,36 @@ import Testing
     world.check = { view, revision in
       #expect(active(view).count <= 8 + strategy.more, "revision \(revision)")
     }
-    world.settle()
-    #expect(isComplete(world.truth, 8))
+    world.runUntilIdle()
+    #expect(isComplete(world.store, 8))
     world.check = { view, revision in
       #expect(active(view).count <= 8 + strategy.more, "revision \(revision)")
       #expect(available(view) >= 8 - strategy.less, "revision \(revision)")
     }
-    // Each begins before the one before it is through; the third goes back to the first.
+    // Each rollout starts before the previous one is complete. The third returns to the first
+    // template.
     for next in ["v1", "v2", "v0"] {
       image(&world, next)
       world.run(steps: 60)
     }
-    world.settle()
-    #expect(isComplete(world.truth, 8))
-    #expect(active(world.truth).count == 8)
+    world.runUntilIdle()
+    #expect(isComplete(world.store, 8))
+    #expect(active(world.store).count == 8)
     #expect(
-      active(world.truth).allSatisfy {
+      active(world.store).allSatisfy {
         $0.json["spec"]?["containers"]?[0]?["image"]?.string == "v0"
       })
-    // A rollback finds its ReplicaSet again.
-    #expect(Set(world.truth.objects(.replicaSet).map(\.meta.name)).count <= 3)
-    let revision = world.truth[key]?.meta.annotations["deployment.kubernetes.io/revision"]
+    // A rollback reuses its ReplicaSet.
+    #expect(Set(world.store.objects(.replicaSet).map(\.meta.name)).count <= 3)
+    let revision = world.store[key]?.meta.annotations["deployment.kubernetes.io/revision"]
     #expect(
-      world.truth.objects(.replicaSet).contains {
+      world.store.objects(.replicaSet).contains {
         $0.meta.annotations["deployment.kubernetes.io/revision"] == revision
       })
   }
 
   @Test(arguments: 1...12 as ClosedRange<UInt64>)
-  func `scaled, paused and robbed of pods meanwhile, it ends where it should`(seed: UInt64) {
+  func `a rollout converges despite scaling, pauses and pod deletions`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var world = world(
       seed,
@@ -110,12 +111,12 @@ import Testing
       switch random.below(4) {
       case 0:
         replicas = Int64(random.below(15))
-        // What was there before the user's edit may still be there after it.
+        // Pods from before the user's edit may still exist after it.
         most = max(most, replicas)
         world.edit(key, ["spec", "replicas"], .number(replicas))
       case 1: image(&world, "v\(random.below(3))")
       case 2:
-        if let pod = active(world.truth).first, let podKey = pod.objectKey {
+        if let pod = active(world.store).first, let podKey = pod.objectKey {
           world.delete(podKey)
         }
       default: world.edit(key, ["spec", "paused"], .bool(round % 2 == 0))
@@ -127,43 +128,43 @@ import Testing
       world.run(steps: random.below(80))
     }
     world.edit(key, ["spec", "paused"], false)
-    world.settle()
-    #expect(isComplete(world.truth, replicas))
-    #expect(active(world.truth).count == Int(replicas))
+    world.runUntilIdle()
+    #expect(isComplete(world.store, replicas))
+    #expect(active(world.store).count == Int(replicas))
     let revision = world.revision
-    world.pass(seconds: 3600)
-    world.settle()
+    world.advanceTime(seconds: 3600)
+    world.runUntilIdle()
     #expect(world.revision == revision, "nothing is left to do")
   }
 
   @Test(arguments: 1...4 as ClosedRange<UInt64>)
-  func `recreate never has pods of two templates`(seed: UInt64) {
+  func `the Recreate strategy never has pods of two templates`(seed: UInt64) {
     var world = world(seed, strategy: ["type": "Recreate"])
     world.check = { view, revision in
       let images = view.objects(.pod).map { $0.json["spec"]?["containers"]?[0]?["image"]?.string }
       #expect(Set(images).count <= 1, "revision \(revision)")
     }
-    world.settle()
+    world.runUntilIdle()
     image(&world, "v1")
-    world.settle()
-    #expect(isComplete(world.truth, 8))
+    world.runUntilIdle()
+    #expect(isComplete(world.store, 8))
   }
 
-  @Test func `a rollout to what never gets ready keeps what is available, and is late`() {
+  @Test func `a rollout whose pods never become ready keeps available pods, and times out`() {
     var world = world(
       3,
       strategy: ["type": "RollingUpdate", "rollingUpdate": ["maxSurge": 1, "maxUnavailable": 1]])
-    world.settle()
+    world.runUntilIdle()
     image(&world, "broken")
-    world.settle(nodes: false)
-    #expect(available(world.truth) == 7)
-    #expect(active(world.truth).count == 9)
-    world.pass(seconds: 700)
-    world.settle(nodes: false)
-    let condition = RawConditions(world.truth[key]?.json["status"])["Progressing"]
+    world.runUntilIdle(nodes: false)
+    #expect(available(world.store) == 7)
+    #expect(active(world.store).count == 9)
+    world.advanceTime(seconds: 700)
+    world.runUntilIdle(nodes: false)
+    let condition = RawConditions(world.store[key]?.json["status"])["Progressing"]
     #expect(condition?["reason"] == "ProgressDeadlineExceeded")
     image(&world, "v0")
-    world.settle()
-    #expect(isComplete(world.truth, 8))
+    world.runUntilIdle()
+    #expect(isComplete(world.store, 8))
   }
 }

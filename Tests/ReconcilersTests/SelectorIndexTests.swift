@@ -25,7 +25,8 @@ import Testing
     ]
   }
 
-  @Test(arguments: 0..<10) func `they agree with a scan after any changes`(seed: UInt64) {
+  @Test(arguments: 0..<10) func `indexed lookups agree with a scan after any changes`(seed: UInt64)
+  {
     var random = PRNG(seed: seed)
     var view = ClusterView(isFullyIndexed: seed > 1)
     for _ in 0..<400 {
@@ -44,10 +45,10 @@ import Testing
             key: .object(key), json: json.object ?? JSONObject(), createRevision: 1, modRevision: 1)
         )
       }
-      let wanted = (try? LabelSelector(json: selector(&random))) ?? .nothing
-      let matching = view.objects(.pod, in: "x").filter { wanted.matches($0.meta.labels) }
-      #expect(view.objects(.pod, in: "x", matching: wanted) == matching)
-      #expect(view.uncontrolled(.pod, in: "x", matching: wanted) == matching)
+      let parsed = (try? LabelSelector(json: selector(&random))) ?? .nothing
+      let matching = view.objects(.pod, in: "x").filter { parsed.matches($0.meta.labels) }
+      #expect(view.objects(.pod, in: "x", matching: parsed) == matching)
+      #expect(view.uncontrolled(.pod, in: "x", matching: parsed) == matching)
 
       let own = ObjectMeta(of: json.object ?? JSONObject()).labels
       let services = view.objects(.service, in: "x").filter { service in

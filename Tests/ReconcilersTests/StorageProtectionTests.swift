@@ -6,12 +6,12 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `Claims and volumes on their way out` {
+@Suite struct `Deletion protection of claims and volumes` {
   private let data = ObjectKey(.persistentVolumeClaim, namespace: "default", name: "data")
 
   private func world(_ more: any Reconciler...) -> World {
     var world = World([NamespaceReconciler(), StorageProtection()] + more)
-    world.settle()
+    world.runUntilIdle()
     world.create([
       "apiVersion": "v1", "kind": "PersistentVolumeClaim",
       "metadata": ["name": "data", "namespace": "default"],
@@ -33,34 +33,35 @@ import Testing
     ]
   }
 
-  @Test func `a claim that nobody uses goes at once`() {
+  @Test func `an unused claim is deleted immediately`() {
     var world = world()
-    #expect(world.truth[data]?.meta.finalizers == ["kubernetes.io/pvc-protection"])
+    #expect(world.store[data]?.meta.finalizers == ["kubernetes.io/pvc-protection"])
     world.delete(data)
-    world.settle()
-    #expect(world.truth[data] == nil)
+    world.runUntilIdle()
+    #expect(world.store[data] == nil)
   }
 
-  @Test(arguments: ["Succeeded", nil]) func `a claim stays until its last pod ends or goes`(
+  @Test(arguments: ["Succeeded", nil])
+  func `a claim remains until its last pod finishes or is deleted`(
     _ end: String?
   ) throws {
     var world = world()
     let key = ObjectKey(.pod, namespace: "default", name: "p")
     world.create(pod("p"))
-    world.settle()
+    world.runUntilIdle()
     world.delete(data)
-    world.settle()
-    #expect(world.truth[data]?.meta.isBeingDeleted == true)
+    world.runUntilIdle()
+    #expect(world.store[data]?.meta.isBeingDeleted == true)
     if let end {
-      world.setReady(try #require(world.truth[key]), false, phase: end)
+      world.setReady(try #require(world.store[key]), false, phase: end)
     } else {
       world.delete(key)
     }
-    world.settle()
-    #expect(world.truth[data] == nil)
+    world.runUntilIdle()
+    #expect(world.store[data] == nil)
   }
 
-  @Test func `a namespace that holds a claim goes`() {
+  @Test func `a namespace that contains a claim can be deleted`() {
     var world = world()
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "w"]])
     world.create([
@@ -71,11 +72,11 @@ import Testing
       ],
     ])
     world.delete(ObjectKey(.namespace, name: "w"))
-    world.settle()
-    #expect(world.truth[ObjectKey(.namespace, name: "w")] == nil)
+    world.runUntilIdle()
+    #expect(world.store[ObjectKey(.namespace, name: "w")] == nil)
   }
 
-  @Test func `a volume goes once it is bound to no claim`() {
+  @Test func `a volume is deleted once it is not bound to a claim`() {
     var world = world()
     let key = ObjectKey(.persistentVolume, name: "disk")
     world.create([
@@ -87,10 +88,10 @@ import Testing
     ])
     world.edit(key, ["status", "phase"], "Bound")
     world.delete(key)
-    world.settle()
-    #expect(world.truth[key]?.meta.isBeingDeleted == true)
+    world.runUntilIdle()
+    #expect(world.store[key]?.meta.isBeingDeleted == true)
     world.edit(key, ["status", "phase"], "Released")
-    world.settle()
-    #expect(world.truth[key] == nil)
+    world.runUntilIdle()
+    #expect(world.store[key] == nil)
   }
 }

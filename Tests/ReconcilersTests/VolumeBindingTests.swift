@@ -5,11 +5,11 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `Binding of claims` {
+@Suite struct `Binding of PersistentVolumeClaims` {
   private typealias Scene = StorageScene
   private let manual: JSONValue = ["storageClassName": "manual"]
 
-  @Test func `a claim gets the least volume that will do`() {
+  @Test func `a claim binds to the smallest volume that satisfies it`() {
     var offered = Scene()
     offered.create([
       Scene.volume("tiny", "500Mi"), Scene.volume("fitting", "2Gi"), Scene.volume("large", "5Gi"),
@@ -40,7 +40,7 @@ import Testing
     }
   }
 
-  @Test func `a claim that waits says why, once, and again when that has expired`() {
+  @Test func `a pending claim gets one event, and another after that event expires`() {
     var start = Scene()
     start.create([
       Scene.storageClass(
@@ -64,14 +64,14 @@ import Testing
     for row in rows {
       var scene = start
       scene.create([Scene.claim("data", row.spec)] + (row.hasPod ? [Scene.pod()] : []))
-      for event in scene.world.truth.objects(.event) { scene.delete(.event, event.meta.name) }
-      #expect(scene.events(row.reason, row.words) == 1, "\(row.words)")
+      for event in scene.world.store.objects(.event) { scene.delete(.event, event.meta.name) }
+      #expect(scene.eventCount(row.reason, row.words) == 1, "\(row.words)")
       scene.edit(.persistentVolumeClaim, "data", ["metadata", "labels"], ["a": "b"])
-      #expect(scene.events(row.reason, row.words) == 1 && scene.disks.isEmpty, "\(row.words)")
+      #expect(scene.eventCount(row.reason, row.words) == 1 && scene.disks.isEmpty, "\(row.words)")
     }
   }
 
-  @Test func `the user's default class wins, also for a claim that came before it`() {
+  @Test func `a user's default class takes precedence, also for an earlier claim`() {
     var scene = Scene()
     let path = ["metadata", "annotations"]
     let mark: JSONValue = ["storageclass.kubernetes.io/is-default-class": "true"]
@@ -86,7 +86,7 @@ import Testing
     #expect(classes == ["local-path", "own", "own"])
   }
 
-  @Test func `the built-in class yields to another provisioner's, and comes back after it`() {
+  @Test func `the built-in class is not overwritten, and is recreated after deletion`() {
     var scene = Scene()
     scene.edit(.storageClass, "local-path", ["provisioner"], "rancher.io/local-path")
     #expect(
@@ -95,7 +95,7 @@ import Testing
     #expect(scene.object(.storageClass, "local-path")?.json["provisioner"] == "keelson.dev/local")
   }
 
-  @Test func `a user's volume outlives its claim, and serves again only when it is freed`() {
+  @Test func `a static volume outlives its claim and is reused only after it is freed`() {
     for (policy, phase) in [("Retain", "Released"), ("Delete", "Failed"), ("Recycle", "Failed")] {
       var scene = Scene()
       let volume = Scene.volume("v", "1Gi", ["persistentVolumeReclaimPolicy": .string(policy)])
@@ -108,18 +108,18 @@ import Testing
     }
   }
 
-  @Test func `a claim is lost with its volume, and found with it`() {
+  @Test func `a claim is Lost when its volume is deleted and Bound when it returns`() {
     var scene = Scene()
     scene.create([Scene.volume("v"), Scene.claim("data", manual)])
     scene.delete(.persistentVolume, "v")
     #expect(scene.claim()?.phase == "Bound")
     scene.edit(.persistentVolume, "v", ["metadata", "finalizers"], nil)
-    #expect(scene.claim()?.phase == "Lost" && scene.events("ClaimLost") == 1)
+    #expect(scene.claim()?.phase == "Lost" && scene.eventCount("ClaimLost") == 1)
     scene.create([Scene.volume("v")])
     #expect(scene.claim()?.phase == "Bound")
   }
 
-  @Test func `a pod goes where it can have its volumes, or is told why there is no such place`() {
+  @Test func `a pod is scheduled where its volumes are available, or reports why not`() {
     let label: JSONValue = ["key": "kubernetes.io/hostname", "values": ["n2"]]
     let term: JSONValue = ["matchExpressions": [label.setting(["operator"], "In")]]
     let disk = Scene.volume(
@@ -141,28 +141,28 @@ import Testing
       ([zoned, claim], Scene.pod(on: "n1"), "1 " + none),
       ([late, disk, claim, more], Scene.pod(claims: ["data", "more"]), "2 " + none),
       ([single, Scene.pod("first")], Scene.pod(), "ReadWriteOncePod"),
-      ([Scene.claim("p-v")], Scene.podWithOwnClaim("p"), "(pod is not owner)"),
+      ([Scene.claim("p-v")], Scene.podWithEphemeralVolume("p"), "(pod is not owner)"),
     ]
     let start = Scene()
     for row in rows {
       var scene = start
       scene.create(row.before)
       scene.create([row.pod])
-      let place = scene.place() ?? ""
-      #expect(place.contains(row.place))
+      let node = scene.placement() ?? ""
+      #expect(node.contains(row.place))
     }
   }
 
-  @Test func `a claim for which no volume can be made takes one that comes later`() {
+  @Test func `a claim that cannot be provisioned binds to a volume created later`() {
     var scene = Scene()
     let shared: JSONValue = ["accessModes": ["ReadWriteMany"], "storageClassName": "late"]
     scene.create([Scene.storageClass("late"), Scene.claim("data", shared), Scene.pod()])
     #expect(scene.claim()?.selectedNode != nil && scene.claim()?.phase == "Pending")
     scene.create([Scene.volume("disk", "1Gi", shared)])
-    #expect(scene.claim()?.volumeName == "disk" && scene.place()?.hasPrefix("n") == true)
+    #expect(scene.claim()?.volumeName == "disk" && scene.placement()?.hasPrefix("n") == true)
   }
 
-  @Test func `a pod preempts the lesser one that has its ReadWriteOncePod claim`() {
+  @Test func `a pod preempts a lower-priority pod that uses its ReadWriteOncePod claim`() {
     var scene = Scene()
     scene.create([
       Scene.manifest(.priorityClass, "high", ["value": 100]),
@@ -174,17 +174,17 @@ import Testing
     #expect(stay == [false, true])
   }
 
-  @Test func `a pod that waits for its volume keeps its room`() {
+  @Test func `node capacity stays reserved for a pod that waits for its volume`() {
     var scene = Scene()
-    func greedy(_ pod: JSONValue) -> JSONValue {
+    func withLargeCPURequest(_ pod: JSONValue) -> JSONValue {
       let model = podObject("", requests: ["cpu": "3"])
       return pod.setting(["spec", "containers"], model["spec"]?["containers"])
     }
-    scene.excuse = .failed("not now")
-    scene.create([Scene.claim(), greedy(Scene.pod(on: "n1"))])
-    scene.create([greedy(Scene.pod("another", claims: [], on: "n1"))])
-    scene.excuse = nil
-    scene.settle()
-    #expect(scene.place() == "n1")
+    scene.forcedOutcome = .failed("not now")
+    scene.create([Scene.claim(), withLargeCPURequest(Scene.pod(on: "n1"))])
+    scene.create([withLargeCPURequest(Scene.pod("another", claims: [], on: "n1"))])
+    scene.forcedOutcome = nil
+    scene.runUntilIdle()
+    #expect(scene.placement() == "n1")
   }
 }

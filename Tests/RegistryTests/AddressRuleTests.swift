@@ -6,9 +6,10 @@ import Testing
 @testable import ObjectRules
 @testable import ReconcilerKit
 
-/// Go's netutils.ParseIPSloppy, and what apimachinery's util/validation/ip.go of 1.33 adds.
-@Suite struct `Addresses` {
-  private static let wanted = "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"
+/// Expected behavior: Go's netutils.ParseIPSloppy and util/validation/ip.go of apimachinery 1.33.
+@Suite struct `IP address validation` {
+  private static let invalidIPMessage =
+    "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"
 
   @Test(arguments: [
     ("010.009.8.7", "10.9.8.7"), ("0000010.9.8.7", "10.9.8.7"), ("::ffff:10.9.8.7", "10.9.8.7"),
@@ -16,7 +17,7 @@ import Testing
     ("1:0:0:2:0:0:0:3", "1:0:0:2::3"), ("1:0:2:3:4:5:6:7", "1:0:2:3:4:5:6:7"), ("0::0", "::"),
     ("fe80::42:1dff:fe84:f9e2", "fe80::42:1dff:fe84:f9e2"), ("00001::", "1::"),
   ])
-  func `what old fields take has one canonical text`(text: String, canonical: String) {
+  func `an address in a legacy format has one canonical form`(text: String, canonical: String) {
     #expect(AddressLiteral(text)?.text == canonical)
   }
 
@@ -24,7 +25,7 @@ import Testing
     "fe80::1%eth0", "1.2.3.4%eth0", " 1.2.3.4", "1.2.3.4/8", "0x1.2.3.4", "1.2.3.-4", "[::1]",
     "::ffff:1.2.3", "1:2:3:4:5:6:7:1.2.3.4", "1.2.3.4::", ":::", "1::2:",
   ])
-  func `zones and other additions make no address`(text: String) {
+  func `an address with a zone or other extra text is invalid`(text: String) {
     #expect(AddressLiteral(text) == nil)
   }
 
@@ -36,17 +37,20 @@ import Testing
   }
 
   @Test(arguments: [
-    ("fe80::42:1dff:fe84:f9e2", nil), ("10.9.8.7", nil), ("not-an-ip", wanted),
+    ("fe80::42:1dff:fe84:f9e2", nil), ("10.9.8.7", nil), ("not-an-ip", invalidIPMessage),
     ("010.9.8.7", "must not have leading 0s"),
     ("::ffff:10.9.8.7", "must not be an IPv4-mapped IPv6 address"),
-    ("2001:DB8::1", "must be in canonical form (\"2001:db8::1\")"), ("fe80::1%eth0", wanted),
+    ("2001:DB8::1", "must be in canonical form (\"2001:db8::1\")"),
+    ("fe80::1%eth0", invalidIPMessage),
   ])
-  func `an AddressLiteral is named by the canonical text`(name: String, complaint: String?) throws {
-    let kind = try #require(Kind.kept(plural: "ipaddresses"))
+  func `the name of an IPAddress object must be in canonical form`(name: String, message: String?)
+    throws
+  {
+    let kind = try #require(Kind.stored(plural: "ipaddresses"))
     let parent: JSONValue = ["resource": "services", "name": "s", "namespace": "default"]
     let errors = rejection(
       kind, ["metadata": ["name": .string(name)], "spec": ["parentRef": parent]])
-    #expect(errors.map(\.detail) == (complaint.map { [$0] } ?? []))
+    #expect(errors.map(\.detail) == (message.map { [$0] } ?? []))
     #expect(errors.allSatisfy { $0.path == "metadata.name" })
   }
 
@@ -57,14 +61,16 @@ import Testing
     ("2001:DB8::/64", "must be in canonical form (\"2001:db8::/64\")"),
     ("10.0.0.0", "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)"),
   ])
-  func `a ServiceCIDR has canonical networks`(network: String, complaint: String) throws {
-    let kind = try #require(Kind.kept(plural: "servicecidrs"))
+  func `the CIDRs of a ServiceCIDR must be in canonical form`(network: String, message: String)
+    throws
+  {
+    let kind = try #require(Kind.stored(plural: "servicecidrs"))
     let errors = rejection(
       kind, ["metadata": ["name": "s"], "spec": ["cidrs": [.string(network)]]])
-    #expect(errors.map(\.detail) == [complaint] && errors.first?.path == "spec.cidrs[0]")
+    #expect(errors.map(\.detail) == [message] && errors.first?.path == "spec.cidrs[0]")
   }
 
-  @Test func `a slice takes IPv4 within IPv6 for IPv4`() {
+  @Test func `an EndpointSlice treats an IPv4-mapped IPv6 address as IPv4`() {
     func slice(_ type: JSONValue, _ address: JSONValue) -> JSONValue {
       [
         "metadata": ["name": "s", "namespace": "default"], "addressType": type,
@@ -78,7 +84,7 @@ import Testing
         == ["must be an IPv6 address"])
   }
 
-  @Test func `an address is given to one Service, however it is written`() throws {
+  @Test func `an address is allocated to only one Service, in any notation`() throws {
     var cluster = ClusterHistory()
     func service(_ name: JSONValue, _ address: JSONValue) -> JSONValue {
       [
@@ -87,8 +93,8 @@ import Testing
       ]
     }
     _ = try cluster.create(.service, service("a", "10.96.0.50"))
-    let twin = cluster.rejection(of: .create(.service, members(service("b", "010.096.0.50"))))
-    #expect(twin?.message.contains("provided IP is already allocated") == true)
+    let duplicate = cluster.rejection(of: .create(.service, members(service("b", "010.096.0.50"))))
+    #expect(duplicate?.message.contains("provided IP is already allocated") == true)
   }
 
   @Test(
@@ -104,7 +110,8 @@ import Testing
         "status.loadBalancer.ingress[0].ip"
       ),
     ] as [(Kind, JSONValue, String)])
-  func `a status tells addresses`(kind: Kind, status: JSONValue, path: String) throws {
+  func `IP addresses in a status are validated`(kind: Kind, status: JSONValue, path: String) throws
+  {
     var cluster = ClusterHistory()
     let spec: JSONValue =
       switch kind {
@@ -112,13 +119,13 @@ import Testing
       case .service: ["ports": [["port": 80]], "type": "LoadBalancer"]
       default: ["defaultBackend": ["service": ["name": "s", "port": ["number": 80]]]]
       }
-    let made = try cluster.create(
+    let created = try cluster.create(
       kind, ["metadata": ["name": "x", "namespace": "default"], "spec": spec])
-    let update = Intent.updateStatus(from: made, to: made.with("status", status))
+    let update = Intent.updateStatus(from: created, to: created.with("status", status))
     guard case .invalid(_, _, let errors)? = cluster.rejection(of: update) else {
       Issue.record("accepted")
       return
     }
-    #expect(errors.map(\.path) == [path] && errors.map(\.detail) == [Self.wanted])
+    #expect(errors.map(\.path) == [path] && errors.map(\.detail) == [Self.invalidIPMessage])
   }
 }

@@ -4,9 +4,9 @@ import Objects
 import ReconcilerKit
 import Testing
 
-/// Causes of kube-apiserver 1.33 for objects that are wrong in one place or in several, all at
-/// once.
-@Suite struct `Causes` {
+/// Expected behavior: the status causes that kube-apiserver 1.33 returns for objects with one or
+/// more invalid fields.
+@Suite struct `Causes of validation errors` {
   private func causes(_ kind: Kind, _ json: JSONValue) -> [String] {
     let cluster = ClusterHistory()
     guard case .invalid(_, _, let errors)? = cluster.rejection(of: .create(kind, members(json)))
@@ -45,25 +45,25 @@ import Testing
         ]
       ),
     ] as [(String, [String])])
-  func `a cron job runs by a time zone that there is`(zone: String, complaints: [String]) {
+  func `the time zone of a CronJob must exist`(zone: String, messages: [String]) {
     #expect(
       causes(.cronJob, Self.cronJob.with("spec.timeZone", .string(zone)))
-        == complaints.map { "spec.timeZone: Invalid value: \(GoText.quoted(zone)): \($0)" })
+        == messages.map { "spec.timeZone: Invalid value: \(GoText.quoted(zone)): \($0)" })
   }
 
-  @Test func `a zone that was stored may stay`() throws {
+  @Test func `an unknown time zone that is already stored remains valid`() throws {
     var cluster = ClusterHistory()
-    let made = try cluster.create(.cronJob, Self.cronJob)
+    let created = try cluster.create(.cronJob, Self.cronJob)
     let old = StoredObject(
-      key: made.key, json: made.with("spec.timeZone", "Old/Zone"),
-      createRevision: made.createRevision, modRevision: made.modRevision)
+      key: created.key, json: created.with("spec.timeZone", "Old/Zone"),
+      createRevision: created.createRevision, modRevision: created.modRevision)
     let suspended = JSONValue.object(old.json).with("spec.suspend", true)
     #expect(cluster.rejection(of: .update(from: old, to: members(suspended))) == nil)
     let moved = JSONValue.object(old.json).with("spec.timeZone", "New/Zone")
     #expect(cluster.rejection(of: .update(from: old, to: members(moved))) != nil)
   }
 
-  @Test func `jobs of a cron job select for themselves`() {
+  @Test func `the Job template of a CronJob must not have a manual selector`() {
     let manual = Self.cronJob.with("spec.jobTemplate.spec.manualSelector", true)
       .with("spec.jobTemplate.spec.selector", ["matchLabels": ["a": "b"]])
     #expect(
@@ -76,7 +76,7 @@ import Testing
   }
 
   // ValidateVolumeDevices, ValidateVolumeMounts.
-  @Test func `devices are claims, and nothing else besides`() {
+  @Test func `volumeDevices must refer to claims and must not overlap with mounts`() {
     let pod: JSONValue = [
       "metadata": ["name": "p", "namespace": "default"],
       "spec": [
@@ -118,23 +118,23 @@ import Testing
       ])
   }
 
-  @Test func `a selector of roles that cannot be read is told twice`() {
+  @Test func `an invalid ClusterRole selector is reported twice`() {
     let role: JSONValue = [
       "metadata": ["name": "r"],
       "aggregationRule": ["clusterRoleSelectors": [["matchLabels": ["a b": "c"]]]],
     ]
-    let place = "aggregationRule.clusterRoleSelectors[0]"
+    let path = "aggregationRule.clusterRoleSelectors[0]"
     let found = causes(.clusterRole, role)
     #expect(found.count == 2)
     #expect(
-      found.first?.hasPrefix("\(place).matchLabels: Invalid value: \"a b\": name part") == true)
-    #expect(found.last == "\(place): Invalid value: \"null\": invalid label selector.")
+      found.first?.hasPrefix("\(path).matchLabels: Invalid value: \"a b\": name part") == true)
+    #expect(found.last == "\(path): Invalid value: \"null\": invalid label selector.")
   }
 
   // MARK: - Defaults of custom resources
 
   private func defaults(_ property: JSONValue) throws -> [String] {
-    let kind = try #require(Kind.kept(plural: "customresourcedefinitions"))
+    let kind = try #require(Kind.stored(plural: "customresourcedefinitions"))
     let schema: JSONValue = [
       "type": "object",
       "properties": ["spec": ["type": "object", "properties": ["a": property]]],
@@ -207,7 +207,7 @@ import Testing
     (#"{"type":"object","x-kubernetes-preserve-unknown-fields":true,"default":{"c":1}}"#, []),
     (#"{"type":"string","enum":["a"],"pattern":"^[a-z]([-a-z0-9]*[a-z0-9])?$","default":"a"}"#, []),
   ])
-  func `a default is a value that its schema takes`(property: String, complaints: [String]) throws {
-    #expect(try defaults(JSONValue(property)) == complaints)
+  func `a default must be valid against its schema`(property: String, messages: [String]) throws {
+    #expect(try defaults(JSONValue(property)) == messages)
   }
 }

@@ -5,21 +5,21 @@ import ReconcilerKit
 import Registry
 import Testing
 
-@Suite struct `Ways out` {
+@Suite struct `Object deletion` {
   private func boundPod(in cluster: inout ClusterHistory) throws -> StoredObject {
     let pod = try cluster.create(.pod, podManifest)
     try cluster.commit(.bind(pod: pod, node: "n1"))
     return try #require(cluster.current(pod))
   }
 
-  @Test func `an unbound pod goes at once`() throws {
+  @Test func `an unscheduled pod is deleted immediately`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     try cluster.commit(.delete(pod, DeleteOptions()))
     #expect(cluster.current(pod) == nil)
   }
 
-  @Test func `a bound pod is marked with its grace`() throws {
+  @Test func `deleting a scheduled pod sets its deletionTimestamp and grace period`() throws {
     var cluster = ClusterHistory()
     let pod = try boundPod(in: &cluster)
     try cluster.commit(.delete(pod, DeleteOptions()))
@@ -27,29 +27,30 @@ import Testing
     #expect(marked.at("metadata.deletionTimestamp") == "2023-11-14T22:13:50Z")
     #expect(marked.meta.deletionGraceSeconds == 30)
     #expect(marked.meta.generation == 2)
-    // Again without a word about the grace: nothing changes.
+    // A second delete without a grace period changes nothing.
     #expect(try cluster.commit(.delete(marked, DeleteOptions())).writes.isEmpty)
-    // A longer grace comes too late.
-    #expect(try cluster.commit(.delete(marked, DeleteOptions(graceSeconds: 60))).writes.isEmpty)
-    // A shorter one wins.
-    try cluster.commit(.delete(marked, DeleteOptions(graceSeconds: 5)))
+    // A longer grace period is ignored.
+    #expect(
+      try cluster.commit(.delete(marked, DeleteOptions(gracePeriodSeconds: 60))).writes.isEmpty)
+    // A shorter grace period takes effect.
+    try cluster.commit(.delete(marked, DeleteOptions(gracePeriodSeconds: 5)))
     let sooner = try #require(cluster.current(pod))
     #expect(sooner.at("metadata.deletionTimestamp") == "2023-11-14T22:13:25Z")
     #expect(sooner.meta.deletionGraceSeconds == 5)
-    try cluster.commit(.delete(sooner, DeleteOptions(graceSeconds: 0)))
+    try cluster.commit(.delete(sooner, DeleteOptions(gracePeriodSeconds: 0)))
     #expect(cluster.current(pod) == nil)
   }
 
-  @Test func `an ended pod goes at once`() throws {
+  @Test func `a finished pod is deleted immediately`() throws {
     var cluster = ClusterHistory()
     let pod = try boundPod(in: &cluster)
     try cluster.commit(.updateStatus(from: pod, to: pod.with("status.phase", "Succeeded")))
-    let ended = try #require(cluster.current(pod))
-    try cluster.commit(.delete(ended, DeleteOptions()))
+    let finished = try #require(cluster.current(pod))
+    try cluster.commit(.delete(finished, DeleteOptions()))
     #expect(cluster.current(pod) == nil)
   }
 
-  @Test func `a finalizer keeps the object until it is taken away`() throws {
+  @Test func `a finalizer blocks deletion until it is removed`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(
       .pod, podManifest.with("metadata.finalizers", ["example.com/a", "example.com/b"]))
@@ -64,7 +65,7 @@ import Testing
     #expect(cluster.current(pod) == nil)
   }
 
-  @Test func `grace holds a pod whose finalizers are gone`() throws {
+  @Test func `a pod without finalizers remains during its grace period`() throws {
     var cluster = ClusterHistory()
     let pod = try boundPod(in: &cluster)
     try cluster.commit(.update(from: pod, to: pod.with("metadata.finalizers", ["example.com/a"])))
@@ -73,14 +74,14 @@ import Testing
     try cluster.commit(.update(from: marked, to: marked.with("metadata.finalizers", nil)))
     let graceful = try #require(cluster.current(pod))
     #expect(graceful.meta.finalizers.isEmpty)
-    try cluster.commit(.delete(graceful, DeleteOptions(graceSeconds: 0)))
+    try cluster.commit(.delete(graceful, DeleteOptions(gracePeriodSeconds: 0)))
     #expect(cluster.current(pod) == nil)
   }
 
   @Test(arguments: [
     (DeleteOptions.Propagation.foreground, ["foregroundDeletion"]), (.orphan, ["orphan"]),
   ])
-  func `propagation is kept as a finalizer`(
+  func `the propagation policy is stored as a finalizer`(
     propagation: DeleteOptions.Propagation, finalizers: [String]
   ) throws {
     var cluster = ClusterHistory()
@@ -89,7 +90,7 @@ import Testing
     let held = try #require(cluster.current(pod))
     #expect(held.meta.finalizers == finalizers)
     #expect(held.meta.isBeingDeleted)
-    // Another DELETE that says nothing about it changes nothing.
+    // A second DELETE without a propagation policy changes nothing.
     #expect(try cluster.commit(.delete(held, DeleteOptions())).writes.isEmpty)
     try cluster.commit(.delete(held, DeleteOptions(propagation: .background)))
     #expect(cluster.current(pod) == nil)
@@ -99,13 +100,13 @@ import Testing
     var cluster = ClusterHistory(namespaces: ["default", "a"])
     let namespace = try #require(cluster.view[ObjectKey(.namespace, name: "a")])
     try cluster.commit(.delete(namespace, DeleteOptions()))
-    let leaving = try #require(cluster.current(namespace))
-    #expect(leaving.at("status.phase") == "Terminating")
+    let terminating = try #require(cluster.current(namespace))
+    #expect(terminating.at("status.phase") == "Terminating")
     #expect(
       cluster.rejection(
         of: .create(.pod, podManifest.with("metadata.namespace", "a").members))
         == .namespaceTerminating(.pod, name: "p", namespace: "a"))
-    try cluster.commit(.update(from: leaving, to: leaving.with("spec.finalizers", nil)))
+    try cluster.commit(.update(from: terminating, to: terminating.with("spec.finalizers", nil)))
     #expect(cluster.current(namespace) == nil)
     let immortal = try #require(cluster.view[ObjectKey(.namespace, name: "default")])
     #expect(
@@ -113,7 +114,7 @@ import Testing
         == .forbidden(.namespace, name: "default", reason: "this namespace may not be deleted"))
   }
 
-  @Test func `a pod slips into no namespace on its way out`() throws {
+  @Test func `a stale view cannot create a pod in a terminating namespace`() throws {
     var cluster = ClusterHistory(namespaces: ["a"])
     let stale = cluster.view
     let namespace = try #require(cluster.view[ObjectKey(.namespace, name: "a")])
@@ -122,14 +123,14 @@ import Testing
     let late = try cluster.registry.transaction(
       for: Step([.create(.pod, podManifest.with("metadata.namespace", "a").members)]),
       in: stale, context: &context)
-    #expect(throws: ClusterView.Refusal.self) { try cluster.view.apply(late, at: 99) }
+    #expect(throws: ClusterView.CompareFailure.self) { try cluster.view.apply(late, at: 99) }
     #expect(
       cluster.rejection(
         of: .create(.pod, podManifest.with("metadata.namespace", "b").members))
         == .notFound(.namespace, name: "b"))
   }
 
-  @Test func `a name that is taken is refused early`() throws {
+  @Test func `a name that already exists is rejected before the transaction`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(
       .pod, podManifest.with("metadata.finalizers", ["example.com/a"]))
@@ -139,18 +140,18 @@ import Testing
     #expect(cluster.rejection(of: again) == .beingDeleted(.pod, name: "p"))
   }
 
-  @Test func `the longest grace makes no date that cannot be written`() throws {
+  @Test func `the maximum grace period still gives a valid deletionTimestamp`() throws {
     var cluster = ClusterHistory()
     let pod = try boundPod(in: &cluster)
-    try cluster.commit(.delete(pod, DeleteOptions(graceSeconds: .max)))
+    try cluster.commit(.delete(pod, DeleteOptions(gracePeriodSeconds: .max)))
     let marked = try #require(cluster.current(pod))
     #expect(marked.meta.deletionTime != nil)
   }
 }
 
 #if PLANTED_BUGS
-  @Suite struct `Planted in the registry` {
-    @Test func `a dropped finalizer lets a held object go`() throws {
+  @Suite struct `Planted bugs in the registry` {
+    @Test func `the droppedFinalizer bug deletes an object that has a finalizer`() throws {
       var cluster = ClusterHistory()
       cluster.registry.plantedBug = .droppedFinalizer
       let pod = try cluster.create(
@@ -159,7 +160,7 @@ import Testing
       #expect(cluster.current(pod) == nil)
     }
 
-    @Test func `two pods in one Txn are let through`() throws {
+    @Test func `the twoPodsInOneTxn bug allows two pods in one transaction`() throws {
       var cluster = ClusterHistory()
       cluster.registry.plantedBug = .twoPodsInOneTxn
       let other = podManifest.with("metadata.name", "q")

@@ -3,9 +3,8 @@ import Objects
 import ReconcilerKit
 import Testing
 
-/// What Kubernetes' documentation of Jobs asks of policies and indexes (concepts/workloads/
-/// controllers/job: "Pod failure policy", "Success policy", "Backoff limit per index"; the API
-/// reference of JobSpec).
+/// Expected behavior: Kubernetes' documentation of Jobs (concepts/workloads/controllers/job: "Pod
+/// failure policy", "Success policy", "Backoff limit per index") and the API reference of JobSpec.
 @Suite struct `Job policies` {
   private static let job: JSONValue = [
     "metadata": ["name": "x", "namespace": "default"],
@@ -16,7 +15,7 @@ import Testing
     ],
   ]
 
-  /// A job with these members of its spec.
+  /// Returns a Job with the given spec fields.
   private static func job(_ spec: JSONValue) -> JSONObject {
     spec.members.members.reduce(job) { $0.with("spec.\($1.name)", $1.value) }.members
   }
@@ -27,7 +26,7 @@ import Testing
     return errors.map { "\($0.path): \($0.message)" }
   }
 
-  @Test func `good ones are accepted`() {
+  @Test func `valid Job policies are accepted`() {
     #expect(
       errors([
         "completions": 5, "parallelism": 2, "completionMode": "Indexed", "backoffLimitPerIndex": 1,
@@ -88,8 +87,8 @@ import Testing
         ["spec.successPolicy: …: requires indexed completion mode"]
       ),
     ] as [(JSONValue, [String])])
-  func `numbers and names are bound`(spec: JSONValue, wanted: [String]) {
-    expect(errors(spec), wanted)
+  func `numeric limits and names in a Job spec are validated`(spec: JSONValue, expected: [String]) {
+    expect(errors(spec), expected)
   }
 
   @Test(
@@ -134,10 +133,12 @@ import Testing
         ]
       ),
     ] as [(JSONValue, [String])])
-  func `rules of failure say what and when`(rule: JSONValue, wanted: [String]) {
+  func `a pod failure policy rule needs a valid action and condition`(
+    rule: JSONValue, expected: [String]
+  ) {
     expect(
       errors(["podFailurePolicy": ["rules": [rule]]]),
-      wanted.map { "spec.podFailurePolicy.rules[0].\($0)" })
+      expected.map { "spec.podFailurePolicy.rules[0].\($0)" })
   }
 
   @Test(
@@ -166,20 +167,22 @@ import Testing
           + "most two parts separated by '-'"
       ),
     ] as [(JSONValue, String)])
-  func `rules of success fit the completions`(rule: JSONValue, wanted: String) {
-    var wanted = wanted
-    if let indexes = rule["succeededIndexes"]?.string, wanted.hasPrefix("\(indexes): ") {
-      wanted =
+  func `a success policy rule must be consistent with completions`(
+    rule: JSONValue, expected: String
+  ) {
+    var expected = expected
+    if let indexes = rule["succeededIndexes"]?.string, expected.hasPrefix("\(indexes): ") {
+      expected =
         ".succeededIndexes: Invalid value: \"\(indexes)\": error parsing succeededIndexes: "
-        + wanted.dropFirst(indexes.count + 2)
+        + expected.dropFirst(indexes.count + 2)
     }
     expect(
       errors([
         "completions": 5, "completionMode": "Indexed", "successPolicy": ["rules": [rule]],
-      ]), ["spec.successPolicy.rules[0]\(wanted)"])
+      ]), ["spec.successPolicy.rules[0]\(expected)"])
   }
 
-  @Test func `are for good`() throws {
+  @Test func `Job policies are immutable`() throws {
     var cluster = ClusterHistory()
     let stored = try cluster.create(
       .job,
@@ -205,23 +208,23 @@ import Testing
   }
 
   @Test func `the hostname of the last index must be a DNS label`() {
-    for (completions, isRefused) in [(JSONValue.number(10), false), (11, true)] {
+    for (completions, isRejected) in [(JSONValue.number(10), false), (11, true)] {
       let job = JSONValue.object(
         Self.job(["completionMode": "Indexed", "completions": completions])
       )
       .with("metadata.name", .string(String(repeating: "x", count: 61)))
-      #expect((ClusterHistory().rejection(of: .create(.job, job.members)) != nil) == isRefused)
+      #expect((ClusterHistory().rejection(of: .create(.job, job.members)) != nil) == isRejected)
     }
   }
 
-  /// `…` stands for what Go prints of a struct.
-  private func expect(_ found: [String], _ wanted: [String]) {
-    #expect(found.count == wanted.count, "\(found)")
-    for (found, wanted) in zip(found, wanted) {
-      let parts = wanted.split(separator: "…")
+  /// In an expected message, `…` matches Go's formatting of a struct.
+  private func expect(_ found: [String], _ expected: [String]) {
+    #expect(found.count == expected.count, "\(found)")
+    for (found, expected) in zip(found, expected) {
+      let parts = expected.split(separator: "…")
       #expect(
         parts.count == 2
-          ? found.hasPrefix(parts[0]) && found.hasSuffix(parts[1]) : found == wanted)
+          ? found.hasPrefix(parts[0]) && found.hasSuffix(parts[1]) : found == expected)
     }
   }
 }

@@ -12,7 +12,7 @@ private func read(_ text: String) throws -> [Manifest] {
   return reader.manifests
 }
 
-/// A cluster to which manifests are applied, on values.
+/// An in-memory cluster to which manifests are applied.
 private struct AppliedCluster {
   var history = ClusterHistory()
 
@@ -39,8 +39,8 @@ private struct AppliedCluster {
 private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
 @Suite struct `Applying what people write` {
-  /// kubectl sends neither: seen with `kubectl apply -v=9`.
-  @Test func `nulls are as if nobody had written them, in maps too`() throws {
+  /// kubectl omits these nulls too, as `kubectl apply -v=9` shows.
+  @Test func `null values are treated as omitted, also in maps`() throws {
     var cluster = AppliedCluster()
     let manifest = """
       apiVersion: v1
@@ -68,7 +68,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     #expect(spec?["nodeSelector"] == nil)
     #expect(spec?["containers"]?[0]?["env"] == nil)
     #expect(try cluster.apply(manifest) == [.unchanged, .unchanged])
-    // A null takes away what another has set.
+    // A null removes a value that another client set.
     #expect(
       try cluster.apply(manifest.replacing("\ndata:", "\ndata: {k: v}")) == [
         .configured, .unchanged,
@@ -77,8 +77,8 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     #expect(try cluster.object(.configMap, "a")["data"] == nil)
   }
 
-  /// kubectl takes the ownership over first, too.
-  @Test func `what server-side apply finds of a client-side one goes with the manifest`() throws {
+  /// kubectl also migrates the ownership first.
+  @Test func `server-side apply prunes fields that were set by client-side apply`() throws {
     var cluster = AppliedCluster()
     let manifest = """
       apiVersion: v1
@@ -89,16 +89,16 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
       """
     #expect(try cluster.apply(manifest) == [.created])
     let serverSide = ManifestApply(
-      registry: ObjectRegistry(writer: "t"), mode: .serverSide(takesFields: false))
+      registry: ObjectRegistry(writer: "t"), mode: .serverSide(force: false))
     _ = try cluster.apply(manifest, serverSide)
     _ = try cluster.apply(manifest.replacing(", old: bye", ""), serverSide)
     #expect(try cluster.object(.configMap, "m")["data"] == ["hello": "world"])
-    // The copy of the manifest stays, for who goes back.
-    let notes = try cluster.object(.configMap, "m")["metadata"]?["annotations"]
-    #expect(notes?[lastApplied]?.string?.contains("old") == false)
+    // The last-applied annotation remains, so that the user can return to client-side apply.
+    let annotations = try cluster.object(.configMap, "m")["metadata"]?["annotations"]
+    #expect(annotations?[lastApplied]?.string?.contains("old") == false)
   }
 
-  @Test func `a list of nothing holds nothing up`() throws {
+  @Test func `an empty List does not block the other manifests`() throws {
     var cluster = AppliedCluster()
     let manifest = """
       apiVersion: v1
@@ -113,7 +113,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     #expect(try cluster.apply(manifest) == [.created])
   }
 
-  @Test func `what others need goes first, and the rest keeps its order`() throws {
+  @Test func `dependencies are applied first, and other objects keep their order`() throws {
     let text = [
       ("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "w"),
       ("apps/v1", "Deployment", "d"), ("v1", "Pod", "p"), ("v1", "Service", "s"),
@@ -131,7 +131,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
       ])
   }
 
-  @Test func `what was read of an older object is created anew`() throws {
+  @Test func `an exported manifest with a uid and resourceVersion creates a new object`() throws {
     var cluster = AppliedCluster()
     let manifest = """
       apiVersion: v1
@@ -147,11 +147,11 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     #expect(try cluster.apply(manifest) == [.created])
     let meta = try cluster.object(.configMap, "a")["metadata"]
     #expect(meta?["resourceVersion"] == nil && meta?["uid"] != "0b2c")
-    // Now it is there, and the version says which state the user means.
+    // Now the object exists, so the resourceVersion is a precondition.
     #expect(throws: ManifestFailure.self) { _ = try cluster.apply(manifest) }
   }
 
-  @Test func `every served version of a kind is taken, and merged in its own terms`() throws {
+  @Test func `every served version of a kind is accepted and merged in that version`() throws {
     var cluster = AppliedCluster()
     let scaler = """
       apiVersion: autoscaling/v1
@@ -186,7 +186,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
   }
 
   /// Recorded: kubectl 1.33 `create --save-config --dry-run=client`.
-  @Test func `the last applied manifest is kubectl's to the byte`() throws {
+  @Test func `the last-applied annotation is identical to kubectl's`() throws {
     var cluster = AppliedCluster()
     let manifest = """
       apiVersion: v1
@@ -207,11 +207,11 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
         + #""labels":{"a":"2","z":"1"},"name":"a","namespace":"default"}}"# + "\n")
   }
 
-  @Test func `server-side apply keeps account of owners, and refuses to take from them`() throws {
+  @Test func `server-side apply tracks owners and rejects conflicting changes`() throws {
     var cluster = AppliedCluster()
     let registry = ObjectRegistry(writer: "t")
     let manifest = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {a: b}}"
-    let ours = ManifestApply(registry: registry, mode: .serverSide(takesFields: false))
+    let ours = ManifestApply(registry: registry, mode: .serverSide(force: false))
     #expect(try cluster.apply(manifest, ours) == [.appliedByServer])
     let meta = try cluster.object(.configMap, "a")["metadata"]
     #expect(meta?["annotations"] == nil)
@@ -219,7 +219,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     #expect(meta?["managedFields"]?[0]?["operation"] == "Apply")
     let changed = manifest.replacing("a: b", "a: c")
     let theirs = ManifestApply(
-      registry: registry, mode: .serverSide(takesFields: false), fieldManager: "ci")
+      registry: registry, mode: .serverSide(force: false), fieldManager: "ci")
     do {
       _ = try cluster.apply(changed, theirs)
       Issue.record("another manager's field was taken")
@@ -231,19 +231,19 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
           == true, "\(problems)")
     }
     let forced = ManifestApply(
-      registry: registry, mode: .serverSide(takesFields: true), fieldManager: "ci")
+      registry: registry, mode: .serverSide(force: true), fieldManager: "ci")
     #expect(try cluster.apply(changed, forced) == [.appliedByServer])
     #expect(try cluster.object(.configMap, "a")["data"] == ["a": "c"])
   }
 }
 
-/// A message names what the user can see in the file.
-@Suite struct `Causes of problems in manifests` {
+/// Each message must refer to text that the user can see in the file.
+@Suite struct `Error messages for invalid manifests` {
   private func problem(_ text: String) throws -> String {
     var reader = ManifestReader()
     reader.read(Bytes(text), file: "f")
-    let told = reader.problems.map(\.description) + reader.unknownKinds.map(\.description)
-    if let first = told.first { return first }
+    let messages = reader.problems.map(\.description) + reader.unknownKinds.map(\.description)
+    if let first = messages.first { return first }
     var cluster = ClusterHistory()
     let applying = ManifestApply(registry: cluster.registry)
     let problems = applying.problems(
@@ -254,7 +254,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
   private static let head = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n"
 
-  @Test func `a character that looks like another is named with its place`() throws {
+  @Test func `a look-alike character is reported with its position`() throws {
     let cases: [(text: String, expected: String)] = [
       ("apiVersion: v1\nkind: Pod\u{A0}\n", "f:2:10: unexpected character U+00A0 (no-break space)"),
       ("apiVersion: v1\nkind:\u{A0}Pod\n", "f:2:6: unexpected character U+00A0 (no-break space)"),
@@ -289,7 +289,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     }
   }
 
-  @Test func `a template that nobody has rendered is named`() throws {
+  @Test func `an unrendered template expression is reported`() throws {
     let cases: [(text: String, expected: String)] = [
       (
         "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {{ .Values.a }}\n",
@@ -320,8 +320,8 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     }
   }
 
-  /// What stands nearby and does no harm is not blamed.
-  @Test func `a character or a template that is no cause is not named`() throws {
+  /// Harmless text near the error must not be reported as its cause.
+  @Test func `a character or template that did not cause the error is not reported`() throws {
     let pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: p}\nspec:\n  containers:\n"
     let cases: [(text: String, expected: String)] = [
       (
@@ -345,7 +345,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     }
   }
 
-  @Test func `words that need quotes, or none, are told so`() throws {
+  @Test func `the error suggests adding or removing quotes`() throws {
     let cases: [(text: String, expected: String)] = [
       (
         Self.head + "data:\n  debug: on\n",
@@ -369,7 +369,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     for (text, expected) in cases { #expect(try problem(text) == expected, "\(text)") }
   }
 
-  @Test func `kinds that are not kept are told once each, with what was meant`() {
+  @Test func `each unknown kind is reported once, with a suggestion`() {
     var reader = ManifestReader()
     let monitor =
       "apiVersion: monitoring.coreos.com/v1\nkind: ServiceMonitor\nmetadata: {name: a}\n"
@@ -382,7 +382,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     #expect(reader.manifests.count == 1 && reader.problems.isEmpty)
   }
 
-  @Test func `a key that comes twice is warned of`() {
+  @Test func `a duplicate key causes a warning`() {
     var reader = ManifestReader()
     reader.read(Bytes(Self.head + "data: {a: b}\ndata: {c: d}\n"), file: "f")
     #expect(reader.manifests.first?.json["data"] == ["c": "d"])

@@ -3,9 +3,9 @@ import Objects
 import ReconcilerKit
 import Testing
 
-/// What the API reference of PodSecurityContext, SecurityContext, PodOS and ContainerResizePolicy
-/// asks of their fields.
-@Suite struct `Pods and their host` {
+/// The validation that the API reference requires for PodSecurityContext, SecurityContext, PodOS
+/// and ContainerResizePolicy.
+@Suite struct `Pod security validation` {
   private func errors(_ path: String, _ value: JSONValue) -> [String] {
     let pod = podManifest.with(path, value)
     let rejection = ClusterHistory().rejection(of: .create(.pod, pod.members))
@@ -14,13 +14,15 @@ import Testing
   }
 
   @Test(arguments: ["spec", "spec.containers.0"])
-  func `profiles say their type, and where they lie`(place: String) {
-    func complaints(_ field: String, _ profile: JSONValue) -> [String] {
-      errors("\(place).securityContext", .object(JSONObject([.init(name: field, value: profile)])))
-        .map { error in
-          let parts = error.split(separator: "\(field).", maxSplits: 1)
-          return String(parts.last ?? "")
-        }
+  func `a security profile needs a valid type and location`(parentPath: String) {
+    func profileErrors(_ field: String, _ profile: JSONValue) -> [String] {
+      errors(
+        "\(parentPath).securityContext", .object(JSONObject([.init(name: field, value: profile)]))
+      )
+      .map { error in
+        let parts = error.split(separator: "\(field).", maxSplits: 1)
+        return String(parts.last ?? "")
+      }
     }
     let types = "supported values: \"Localhost\", \"RuntimeDefault\", \"Unconfined\""
     for (field, name) in [("seccompProfile", "seccomp"), ("appArmorProfile", "AppArmor")] {
@@ -28,31 +30,32 @@ import Testing
         ["type": "RuntimeDefault"], ["type": "Unconfined"],
         ["type": "Localhost", "localhostProfile": "a/b.json"],
       ] {
-        #expect(complaints(field, good) == [])
+        #expect(profileErrors(field, good) == [])
       }
       #expect(
-        complaints(field, ["type": "runtime/default"])
+        profileErrors(field, ["type": "runtime/default"])
           == ["type: Unsupported value: \"runtime/default\": \(types)"])
       #expect(
-        complaints(field, [:]) == ["type: Required value: type is required when \(field) is set"])
+        profileErrors(field, [:]) == ["type: Required value: type is required when \(field) is set"]
+      )
       #expect(
-        complaints(field, ["type": "Localhost"])
+        profileErrors(field, ["type": "Localhost"])
           == ["localhostProfile: Required value: must be set when \(name) type is Localhost"])
       #expect(
-        complaints(field, ["type": "Unconfined", "localhostProfile": "a"])
+        profileErrors(field, ["type": "Unconfined", "localhostProfile": "a"])
           == [
             "localhostProfile: Invalid value: \"a\": can only be set when \(name) type is Localhost"
           ])
     }
     #expect(
-      complaints("seccompProfile", ["type": "Localhost", "localhostProfile": "../a"])
+      profileErrors("seccompProfile", ["type": "Localhost", "localhostProfile": "../a"])
         == ["localhostProfile: Invalid value: \"../a\": must not contain '..'"])
     #expect(
-      complaints("appArmorProfile", ["type": "Localhost", "localhostProfile": " a"])
+      profileErrors("appArmorProfile", ["type": "Localhost", "localhostProfile": " a"])
         == ["localhostProfile: Invalid value: \" a\": must not be padded with whitespace"])
   }
 
-  @Test func `a pod's own settings are checked`() {
+  @Test func `the pod-level security settings are validated`() {
     #expect(
       errors("spec.securityContext", ["fsGroupChangePolicy": "Never"]) == [
         "spec.securityContext.fsGroupChangePolicy: Unsupported value: \"Never\": "
@@ -89,7 +92,7 @@ import Testing
     #expect(errors("spec.os", ["name": "linux"]) == [])
   }
 
-  @Test func `resize policies name a resource and what it takes`() {
+  @Test func `a resize policy needs a valid resource and restart policy`() {
     let path = "spec.containers.0.resizePolicy"
     #expect(errors(path, [["resourceName": "cpu", "restartPolicy": "NotRequired"]]) == [])
     #expect(
@@ -101,7 +104,7 @@ import Testing
       ])
   }
 
-  /// pkg/apis/core/validation: what no pod may say.
+  /// The pod validation rules of pkg/apis/core/validation.
   @Test(arguments: [
     ("volumes", #"[{"name":"v","csi":{}}]"#, "volumes[0].csi.driver: Required value"),
     ("volumes", #"[{"name":"v","flexVolume":{}}]"#, "volumes[0].flexVolume.driver: Required value"),
@@ -129,19 +132,19 @@ import Testing
     ("hostUsers", "false", ""),
     ("os", #"{"name":"windows"}"#, ""),
   ])
-  func `what no pod may say is refused`(field: String, value: String, error: String) throws {
+  func `invalid pod fields are rejected`(field: String, value: String, error: String) throws {
     let expected = error.isEmpty ? [] : ["spec.\(error)"]
     #expect(errors("spec.\(field)", try JSONValue(value)) == expected)
   }
 
-  @Test func `a pod with its own users shares nothing else with its host`() {
+  @Test func `a pod with its own user namespace shares no other namespace with its host`() {
     let pod = podManifest.with("spec.hostUsers", false).with("spec.hostPID", true)
     #expect(
       ClusterHistory().rejection(of: .create(.pod, pod.members))?.message.hasSuffix(
         "spec.hostPID: Forbidden: when hostUsers is false") == true)
   }
 
-  @Test func `a pod for Windows has no settings of Linux`() {
+  @Test func `a Windows pod has no Linux settings`() {
     let pod = podManifest.with("spec.os", ["name": "windows"])
       .with("spec.securityContext", ["runAsUser": 1])
     #expect(
@@ -149,8 +152,8 @@ import Testing
         "spec.securityContext.runAsUser: Forbidden: cannot be set for a windows pod") == true)
   }
 
-  /// KEP 3838: a queue narrows down where a pod may go before it lets it through.
-  @Test func `a pod behind a gate may be bound to fewer nodes, never to others`() throws {
+  /// KEP 3838: a queueing controller narrows a pod's placement before it removes the gate.
+  @Test func `a gated pod's node selection may be narrowed but not changed`() throws {
     var cluster = ClusterHistory()
     let gated = podManifest.with("spec.schedulingGates", [["name": "a.example/q"]])
     let pod = try cluster.create(.pod, gated.with("spec.nodeSelector", ["a": "1"]))
@@ -173,7 +176,7 @@ import Testing
     #expect(image?.message.contains("pod updates may not change fields other than") == true)
   }
 
-  @Test func `what a pod's end costs is a number`() throws {
+  @Test func `the pod deletion cost must be a 32-bit integer`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     func annotated(_ cost: String) -> JSONObject {
@@ -191,8 +194,8 @@ import Testing
     }
   }
 
-  /// Base 64 was once kept with its line breaks.
-  @Test func `an immutable Secret of an older release can be labelled and let go`() throws {
+  /// An older release stored base64 with its line breaks.
+  @Test func `an immutable Secret of an older release can be labelled and deleted`() throws {
     let key = ObjectKey(.secret, namespace: "default", name: "old")
     let json = try JSONValue(
       #"{"apiVersion":"v1","kind":"Secret","metadata":{"name":"old","namespace":"default"},"#
@@ -207,8 +210,8 @@ import Testing
     #expect(cluster.current(old)?.at("metadata.labels.a") == "b")
   }
 
-  /// Rules that came later must not hold up who changes something else.
-  @Test func `an old object that a new rule refuses can still be changed`() throws {
+  /// A newer rule must not block changes to other fields.
+  @Test func `an old object that a new rule rejects can still be changed`() throws {
     let key = ObjectKey(.replicaSet, namespace: "default", name: "old")
     let json = try JSONValue(
       #"{"apiVersion":"apps/v1","kind":"ReplicaSet","metadata":{"name":"old","namespace":"default"},"#

@@ -6,7 +6,7 @@ import ReconcilerKit
 import Registry
 import Testing
 
-/// A namespace `v` with one quota, whose usage is as its controller counted it.
+/// Returns a cluster whose namespace `v` has one quota, with its usage already computed.
 private func limited(_ hard: JSONValue, scopes: [String] = []) throws -> ClusterHistory {
   var cluster = ClusterHistory(namespaces: ["default", "v"])
   try cluster.limit("q", hard, scopes: scopes)
@@ -24,10 +24,10 @@ extension ClusterHistory {
     try count(quota)
   }
 
-  /// What the reconciler of quotas does.
+  /// Recomputes a quota's usage, as the quota reconciler does.
   fileprivate mutating func count(_ quota: StoredObject) throws {
     let latest = try #require(current(quota))
-    guard let counted = QuotaCount.counted(latest, in: view) else { return }
+    guard let counted = QuotaCount.recalculated(latest, in: view) else { return }
     try commit(.updateStatus(from: latest, to: counted))
   }
 
@@ -44,16 +44,16 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
   ]
 }
 
-/// Texts as kube-apiserver 1.33 answered (quota section of the recordings).
+/// The messages are those of kube-apiserver 1.33 (the quota section of the recordings).
 @Suite struct `Quotas in the registry` {
-  @Test func `a container must say what is limited`() throws {
+  @Test func `a container must specify the resources that a quota limits`() throws {
     let cluster = try limited(["requests.cpu": "1"])
     #expect(
       cluster.rejection(of: .create(.pod, pod("x").members))?.message
         == "pods \"x\" is forbidden: failed quota: q: must specify requests.cpu for: c")
   }
 
-  @Test func `too much is refused with what is asked, used and limited`() throws {
+  @Test func `an exceeded quota is rejected with the requested, used and limited amounts`() throws {
     let cluster = try limited(["requests.cpu": "1"])
     #expect(
       cluster.rejection(of: .create(.pod, pod("x", cpu: "2").members))?.message
@@ -67,7 +67,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         + "used: configmaps=0, limited: configmaps=0")
   }
 
-  @Test func `what fits is charged in the Txn that makes it`() throws {
+  @Test func `an admitted object is charged in the transaction that creates it`() throws {
     var cluster = try limited(["pods": "1", "requests.cpu": "1"])
     let transaction = try cluster.commit(.create(.pod, pod("x", cpu: "1").members))
     #expect(transaction.writes.map(\.key.collection) == [.objects(.pod), .objects(.resourceQuota)])
@@ -78,20 +78,20 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         + "used: pods=1,requests.cpu=1, limited: pods=1,requests.cpu=1")
   }
 
-  /// Two writers that saw the same quota cannot both take the last of it.
-  @Test func `a charge compares the quota`() throws {
+  /// Two writers that read the same quota cannot both use its remainder.
+  @Test func `a charge is conditional on the quota's revision`() throws {
     var cluster = try limited(["pods": "1"])
     var context = cluster.context
-    let late = try cluster.registry.transaction(
+    let staleTransaction = try cluster.registry.transaction(
       for: Step([.create(.pod, pod("y").members)]), in: cluster.view, context: &context)
     try cluster.commit(.create(.pod, pod("x").members))
     var view = cluster.view
-    #expect(throws: ClusterView.Refusal.self) {
-      try view.apply(late, at: cluster.revision + 1)
+    #expect(throws: ClusterView.CompareFailure.self) {
+      try view.apply(staleTransaction, at: cluster.revision + 1)
     }
   }
 
-  @Test func `a ReplicaSet's pod is charged as a user's is`() throws {
+  @Test func `a ReplicaSet's pod is charged like a user's pod`() throws {
     var cluster = try limited(["pods": "1"])
     cluster.registry = ObjectRegistry(writer: "replicaset-controller")
     let owned = pod("web-1").with(
@@ -105,7 +105,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         + "limited: pods=1")
   }
 
-  @Test func `what goes or ends is given back by the count`() throws {
+  @Test func `recounting releases the usage of deleted and terminated pods`() throws {
     var cluster = try limited(["pods": "2", "count/pods": "2"])
     let first = try cluster.create(.pod, pod("x"))
     let second = try cluster.create(.pod, pod("y"))
@@ -174,11 +174,11 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     scope: String, hasDeadline: Bool, counts: Bool
   ) throws {
     let cluster = try limited(["pods": "0"], scopes: [scope])
-    let wanted = hasDeadline ? pod("x").with("spec.activeDeadlineSeconds", 5) : pod("x")
-    #expect((cluster.rejection(of: .create(.pod, wanted.members)) != nil) == counts)
+    let manifest = hasDeadline ? pod("x").with("spec.activeDeadlineSeconds", 5) : pod("x")
+    #expect((cluster.rejection(of: .create(.pod, manifest.members)) != nil) == counts)
   }
 
-  @Test func `several quotas: each limits, and each is charged in the Txn`() throws {
+  @Test func `each of several quotas is enforced and charged in the transaction`() throws {
     var cluster = try limited(["pods": "3"])
     try cluster.limit("r", ["pods": "2"])
     for name in ["x", "y"] {
@@ -194,22 +194,22 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         + "limited: pods=2")
   }
 
-  /// One pod is limited by both quotas, the other by the second alone: they still exclude each
-  /// other, before anybody counts.
-  @Test func `quotas that overlap in part are never exceeded`() throws {
+  /// One pod is limited by both quotas, and the other only by the second. They must still conflict
+  /// before any recount.
+  @Test func `partly overlapping quotas are never exceeded`() throws {
     var cluster = ClusterHistory(namespaces: ["default", "v"])
     try cluster.limit("a", ["pods": "5"], scopes: ["Terminating"])
     try cluster.limit("b", ["pods": "1"])
     let ending = pod("x").with("spec.activeDeadlineSeconds", 5)
     var context = cluster.context
-    let late = try cluster.registry.transaction(
+    let staleTransaction = try cluster.registry.transaction(
       for: Step([.create(.pod, pod("y").members)]), in: cluster.view, context: &context)
     try cluster.commit(.create(.pod, ending.members))
     #expect(cluster.used("a") == ["pods": "1"])
     #expect(cluster.used("b") == ["pods": "1"])
     var view = cluster.view
-    #expect(throws: ClusterView.Refusal.self) {
-      try view.apply(late, at: cluster.revision + 1)
+    #expect(throws: ClusterView.CompareFailure.self) {
+      try view.apply(staleTransaction, at: cluster.revision + 1)
     }
     #expect(
       cluster.rejection(of: .create(.pod, pod("y").members))?.message
@@ -220,10 +220,10 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
   @Test func `a quota that counts quotas is charged for a new one`() throws {
     var cluster = try limited(["resourcequotas": "2"])
     #expect(cluster.used() == ["resourcequotas": "1"])
-    let made = try cluster.create(
+    let created = try cluster.create(
       .resourceQuota,
       ["metadata": ["name": "r", "namespace": "v"], "spec": ["hard": ["pods": "1"]]])
-    #expect(made.meta.name == "r" && cluster.used() == ["resourcequotas": "2"])
+    #expect(created.meta.name == "r" && cluster.used() == ["resourcequotas": "2"])
     let third: JSONValue = [
       "metadata": ["name": "s", "namespace": "v"], "spec": ["hard": ["pods": "1"]],
     ]
@@ -233,18 +233,20 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         + "used: resourcequotas=2, limited: resourcequotas=2")
   }
 
-  @Test func `a quota that is not counted yet is touched, so that no count misses a pod`() throws {
+  @Test func `a quota that is not counted yet is still written, so that no count misses a pod`()
+    throws
+  {
     var cluster = ClusterHistory(namespaces: ["default", "v"])
     let quota = try cluster.create(
       .resourceQuota,
       ["metadata": ["name": "q", "namespace": "v"], "spec": ["hard": ["pods": "1"]]])
     var context = cluster.context
-    let counted = try #require(QuotaCount.counted(quota, in: cluster.view))
+    let counted = try #require(QuotaCount.recalculated(quota, in: cluster.view))
     let count = try cluster.registry.transaction(
       for: Step([.updateStatus(from: quota, to: counted)]), in: cluster.view, context: &context)
     try cluster.commit(.create(.pod, pod("x").members))
     var view = cluster.view
-    #expect(throws: ClusterView.Refusal.self) {
+    #expect(throws: ClusterView.CompareFailure.self) {
       try view.apply(count, at: cluster.revision + 1)
     }
   }
@@ -263,7 +265,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     pod("x").with("spec.containers.0.resources", resources).members
   }
 
-  @Test func `pods have what they do not say`() throws {
+  @Test func `a limit range sets the defaults that a pod omits`() throws {
     var cluster = try ranged([
       "type": "Container", "default": ["cpu": "2", "memory": "1Gi"],
       "defaultRequest": ["cpu": "1"],
@@ -278,7 +280,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     #expect(note?.contains("cpu, memory limit for container c") == true)
   }
 
-  @Test func `bounds are told in Kubernetes' words`() throws {
+  @Test func `a violated limit is reported with Kubernetes' message`() throws {
     let bounded = try ranged(["type": "Container", "max": ["cpu": "2"]])
     #expect(
       bounded.rejection(of: .create(.pod, sized(["limits": ["cpu": "3"]])))?.message
@@ -293,20 +295,20 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         + "provided ratio is 4.000000")
   }
 
-  @Test func `a pod's containers count together`() throws {
+  @Test func `a pod limit applies to the sum of its containers`() throws {
     let cluster = try ranged(["type": "Pod", "max": ["memory": "1Gi"]])
     var two = pod("x").with(
       "spec.containers",
       [["name": "c", "image": "a:1"], ["name": "d", "image": "a:1"]])
-    for place in 0...1 {
-      two = two.with("spec.containers.\(place).resources.limits.memory", "600Mi")
+    for index in 0...1 {
+      two = two.with("spec.containers.\(index).resources.limits.memory", "600Mi")
     }
     #expect(
       cluster.rejection(of: .create(.pod, two.members))?.message
         == "pods \"x\" is forbidden: maximum memory usage per Pod is 1Gi, but limit is 1200Mi")
   }
 
-  @Test func `claims have bounds too`() throws {
+  @Test func `a limit range also applies to claims`() throws {
     let cluster = try ranged(["type": "PersistentVolumeClaim", "min": ["storage": "2Gi"]])
     let claim: JSONValue = [
       "metadata": ["name": "x", "namespace": "v"],
@@ -321,8 +323,8 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
   }
 }
 
-@Suite struct `Classes that pods name` {
-  @Test func `priority comes from the class, and the default one counts for all`() throws {
+@Suite struct `Priority and runtime classes` {
+  @Test func `a pod's priority comes from its class, or from the default class`() throws {
     var cluster = ClusterHistory(namespaces: ["default", "v"])
     _ = try cluster.create(
       .priorityClass,
@@ -345,7 +347,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         + "pod spec; priority admission controller computed 3 from the given PriorityClass name")
   }
 
-  @Test func `a runtime class adds its overhead and its nodes`() throws {
+  @Test func `a runtime class adds its overhead and its node selector`() throws {
     var cluster = ClusterHistory(namespaces: ["default", "v"])
     _ = try cluster.create(
       .runtimeClass,
@@ -356,7 +358,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     let object = try cluster.create(.pod, pod("x").with("spec.runtimeClassName", "vm"))
     #expect(object.at("spec.overhead") == ["cpu": "250m"])
     #expect(object.at("spec.nodeSelector") == ["vm": "yes"])
-    #expect(object.pod?.demands.requests.cpuMilli == 250)
+    #expect(object.pod?.requirements.requests.cpuMilli == 250)
     let clash = pod("y").with("spec.runtimeClassName", "vm").with("spec.nodeSelector.vm", "no")
     #expect(
       cluster.rejection(of: .create(.pod, clash.members))?.message
@@ -369,7 +371,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     ("BestEffort", "pods", true), ("BestEffort", "cpu", false), ("NotTerminating", "cpu", true),
     ("NotTerminating", "count/pods", true), ("PriorityClass", "services", false),
   ])
-  func `a quota for some pods bounds what pods have`(
+  func `a scoped quota may limit only the resources that are valid for its scope`(
     scope: String, resource: String, isGood: Bool
   ) {
     let hard = JSONValue.object(JSONObject([.init(name: resource, value: "5")]))
@@ -384,7 +386,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     }
   }
 
-  @Test func `the system's classes can be made`() throws {
+  @Test func `the system priority classes can be created`() throws {
     var cluster = ClusterHistory()
     for manifest in SystemClasses.manifests {
       let stored = try cluster.create(.priorityClass, .object(manifest.json))

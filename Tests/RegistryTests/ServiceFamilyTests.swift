@@ -6,7 +6,7 @@ import Registry
 import Testing
 
 /// Expected behaviour: kube-apiserver's registry/core/service/storage, initIPFamilies.
-@Suite struct `The families of services` {
+@Suite struct `IP families of Services` {
   private func cluster(_ range: JSONValue? = "fd00:96::/112", seed: UInt64 = 1) throws
     -> ClusterHistory
   {
@@ -45,7 +45,8 @@ import Testing
     (service.at("spec.\(field)")?.array ?? []).compactMap(\.string)
   }
 
-  /// Checks that each Service has one address for each family, and the store a key for just those.
+  /// Checks that each Service has one address per family, and that the store has keys for exactly
+  /// those.
   private func expectConsistency(_ cluster: ClusterHistory) {
     var held: [String] = []
     for service in cluster.view.objects(.service) where service.at("spec.clusterIP") != "None" {
@@ -62,7 +63,7 @@ import Testing
   private let preferred: JSONValue = ["ipFamilyPolicy": "PreferDualStack"]
   private let single: JSONValue = ["ipFamilyPolicy": "SingleStack"]
 
-  @Test func `a new service gets the families that it asks for`() throws {
+  @Test func `a new Service gets the families that it requests`() throws {
     let rows: [(spec: JSONValue, families: [String])] = [
       ([:], ["IPv4"]), (["ipFamilies": ["IPv6"]], ["IPv6"]),
       (["clusterIP": "fd00:96::ffff"], ["IPv6"]),
@@ -74,13 +75,13 @@ import Testing
     ]
     for row in rows {
       var cluster = try cluster()
-      let made = try cluster.create(.service, service(row.spec))
-      #expect(texts("ipFamilies", of: made) == row.families, "\(row.spec.text())")
+      let created = try cluster.create(.service, service(row.spec))
+      #expect(texts("ipFamilies", of: created) == row.families, "\(row.spec.text())")
       expectConsistency(cluster)
     }
   }
 
-  @Test func `what cannot be had is refused in Kubernetes' words`() throws {
+  @Test func `an unsatisfiable family request is rejected with Kubernetes' message`() throws {
     var dual = try cluster()
     let plain = try cluster(nil)
     _ = try dual.create(.service, service(["clusterIP": "fd00:96::7"], name: "first"))
@@ -106,50 +107,52 @@ import Testing
   @Test(arguments: ["IPv4", "IPv6"] as [JSONValue])
   func `only the policy adds and releases the second address`(first: JSONValue) throws {
     var cluster = try cluster()
-    let made = try cluster.create(.service, service(["ipFamilies": [first]]))
-    let address = try #require(made.at("spec.clusterIP"))
-    let grown = try patch(made, preferred, in: &cluster)
+    let created = try cluster.create(.service, service(["ipFamilies": [first]]))
+    let address = try #require(created.at("spec.clusterIP"))
+    let grown = try patch(created, preferred, in: &cluster)
     #expect(texts("clusterIPs", of: grown).count == 2 && grown.at("spec.clusterIP") == address)
     let shortenings: [(JSONValue, String)] = [
       (["clusterIPs": [address]], "cluster IP"), (["ipFamilies": [first]], "IP family"),
     ]
     for (spec, what) in shortenings {
-      let refusal = cluster.rejection(
+      let rejection = cluster.rejection(
         of: .update(from: grown, to: patched(grown.json, spec).members))
       let end = "must be 'SingleStack' to release the secondary \(what)"
-      #expect(refusal?.message.hasSuffix(end) == true)
+      #expect(rejection?.message.hasSuffix(end) == true)
     }
     for unaware: JSONValue in [[:], ["clusterIP": address]] {
       #expect(try cluster.commit(.update(from: grown, to: service(unaware).members)).writes.isEmpty)
     }
-    #expect(try patch(grown, single, in: &cluster).at("spec") == made.at("spec"))
+    #expect(try patch(grown, single, in: &cluster).at("spec") == created.at("spec"))
     expectConsistency(cluster)
   }
 
-  @Test func `a preference does not follow the cluster`() throws {
+  @Test func `PreferDualStack does not add a family that the cluster gains later`() throws {
     var cluster = try cluster(nil)
-    var made = try cluster.create(.service, service(preferred))
+    var created = try cluster.create(.service, service(preferred))
     try publish("fd00:96::/64", in: &cluster)
-    made = try patch(made, ["ports": [["port": 81]]], in: &cluster)
-    #expect(texts("ipFamilies", of: made) == ["IPv4"])
-    made = try patch(made, ["ipFamilies": ["IPv4", "IPv6"]], in: &cluster)
+    created = try patch(created, ["ports": [["port": 81]]], in: &cluster)
+    #expect(texts("ipFamilies", of: created) == ["IPv4"])
+    created = try patch(created, ["ipFamilies": ["IPv4", "IPv6"]], in: &cluster)
     try cluster.commit(.delete(#require(cluster.view[ServiceRanges.published]), DeleteOptions()))
-    made = try patch(made, ["ports": [["port": 82]]], in: &cluster)
-    #expect(texts("clusterIPs", of: made).count == 2)
+    created = try patch(created, ["ports": [["port": 82]]], in: &cluster)
+    #expect(texts("clusterIPs", of: created).count == 2)
     expectConsistency(cluster)
   }
 
-  @Test func `a full IPv6 range costs no IPv4 address`() throws {
+  @Test func `an exhausted IPv6 range does not leak an IPv4 address`() throws {
     var cluster = try cluster("fd00:96::/124")
-    // Of 15 addresses, the first and the tenth are not drawn.
+    // Of the 15 addresses, the first and the tenth are never allocated.
     for number in 0..<13 { _ = try cluster.create(.service, service(required, name: "s\(number)")) }
-    let refusal = cluster.rejection(of: .create(.service, service(required).members))
-    #expect(refusal?.message.hasSuffix("range is full") == true)
+    let rejection = cluster.rejection(of: .create(.service, service(required).members))
+    #expect(rejection?.message.hasSuffix("range is full") == true)
     expectConsistency(cluster)
   }
 
   @Test(arguments: UInt64(1)...4)
-  func `no history parts families, addresses and their keys`(seed: UInt64) throws {
+  func `families, addresses and their keys stay consistent under random changes`(seed: UInt64)
+    throws
+  {
     var random = PRNG(seed: seed)
     var cluster = try cluster(seed: seed)
     let changes: [JSONValue] = [

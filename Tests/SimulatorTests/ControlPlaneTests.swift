@@ -3,40 +3,40 @@ import Simulator
 import Testing
 
 @Suite struct `A control plane under seeded faults` {
-  /// `KEELSON_SEEDS=first-last` runs others. CI runs many more in an optimized build, which takes a
-  /// tenth of the time.
+  /// The seeds to run, which `KEELSON_SEEDS=first-last` overrides. CI runs many more in an
+  /// optimized build, which is ten times faster.
   static let seeds: ClosedRange<UInt64> = {
-    let words = (ProcessInfo.processInfo.environment["KEELSON_SEEDS"] ?? "").split(separator: "-")
-    guard words.count == 2, let first = UInt64(words[0]), let last = UInt64(words[1]) else {
+    let bounds = (ProcessInfo.processInfo.environment["KEELSON_SEEDS"] ?? "").split(separator: "-")
+    guard bounds.count == 2, let first = UInt64(bounds[0]), let last = UInt64(bounds[1]) else {
       return 1...10
     }
     return first...last
   }()
 
   @Test(arguments: seeds)
-  func `keeps every promise and ends as its user wants`(seed: UInt64) {
+  func `the control plane keeps every invariant and reaches the desired state`(seed: UInt64) {
     #expect(ControlSimulation.run(seed: seed).violations == [])
   }
 
-  /// The end that is expected is derived from the user's script: both runs must reach it, so that
-  /// they end alike. Seeds 3, 12, 14 and 36 held watch streams back all the same.
+  /// The expected final state is derived from the user's script, so runs with and without faults
+  /// must both reach it. Seeds 3, 12, 14 and 36 once delayed watch streams even without faults.
   @Test(arguments: [UInt64(2), 3, 5, 9, 12, 14, 36])
-  func `ends as it does when nothing befalls it`(seed: UInt64) {
+  func `the control plane reaches the same state without faults`(seed: UInt64) {
     var options = ControlSimulation.Options()
-    options.isUndisturbed = true
+    options.isFaultFree = true
     let undisturbed = ControlSimulation.run(seed: seed, options: options)
     #expect(undisturbed.violations == [])
     #expect(undisturbed.counters.faults == 0)
   }
 
-  @Test func `replays exactly`() {
+  @Test func `a seed replays exactly`() {
     #expect(ControlSimulation.run(seed: 7) == ControlSimulation.run(seed: 7))
   }
 
-  /// A simulation in which nothing happens finds nothing.
-  @Test func `meets what it is to stand`() {
+  /// A simulation without faults would find no bugs.
+  @Test func `the simulation injects every kind of fault`() {
     var sum = ControlSimulation.Counters()
-    // Of these, 107, 115 and 123 have quotas, and the user of 5 compacts.
+    // Seeds 107, 115 and 123 have quotas, and in seed 5 the user compacts.
     for seed in Array(UInt64(101)...107) + [115, 123, 5] {
       let counters = ControlSimulation.run(seed: seed).counters
       sum.kills += counters.kills
@@ -55,18 +55,18 @@ import Testing
   }
 }
 
-@Suite struct `Histories that went wrong once` {
+@Suite struct `Regression seeds` {
   @Test func `a Recreate Deployment settles after it adopts a set of another size`() {
     #expect(ControlSimulation.run(seed: 973).violations == [])
   }
 
-  /// Seed 96 killed an agent whose machine stood still, and with it the tick that its containers
-  /// waited for; seed 54 took an old call of a lost answer for the author of a user's write. Under
-  /// seeds 27 and 83 nobody gave back to a quota what went as the leader lost its lease. Seed 502
-  /// drew a number while the generator was lent to a supervisor's kill. Under seed 339 a charge
-  /// reached the quota's reconciler after a later deletion, and was never given back.
+  /// Seed 96 killed an agent on a paused machine, and with it the tick that its containers waited
+  /// for. Seed 54 attributed a user's write to an old call whose response was lost. In seeds 27 and
+  /// 83, quota usage was not released when the leader lost its lease. Seed 502 drew a random number
+  /// while a supervisor's kill was using the generator. In seed 339, a charge reached the quota
+  /// reconciler after a later deletion, and was never released.
   @Test(arguments: [27, 54, 83, 96, 339, 502] as [UInt64])
-  func `go right`(seed: UInt64) {
+  func `seeds that once failed have no violations`(seed: UInt64) {
     #expect(ControlSimulation.run(seed: seed).violations == [])
   }
 }
@@ -75,9 +75,9 @@ import Testing
 #if PLANTED_BUGS && !DEBUG
   @Suite struct `A planted bug` {
     @Test(arguments: ControlSimulation.plantedBugs)
-    func `is found by the general scenarios`(name: String) {
+    func `the general scenarios detect each planted bug`(name: String) {
       var options = ControlSimulation.Options()
-      options.plant(name)
+      options.plantBug(name)
       let found = (UInt64(1)...600).contains { seed in
         !ControlSimulation.run(seed: seed, options: options).violations.isEmpty
       }

@@ -10,19 +10,19 @@ private let write = TxnRequest(success: [
 ])
 private let id = StoreCallID(1)
 
-@Suite struct `What a component hears` {
-  /// How the component's call ends when its only member answers so.
-  private func answer(
+@Suite struct `Store events for components` {
+  /// Returns the component's event when its only member responds with `result`.
+  private func event(
     to call: StoreCall, _ result: Result<Bytes, CallFailure>
   ) throws -> StoreEvent {
-    var stage = ClientStage(endpoints: 1)
-    stage.take(ClientCore.Event(.call(id, call)))
-    stage.take(.answered(try #require(stage.opened.first).stream, result))
-    return StoreEvent(try #require(stage.reports.first))
+    var harness = ClientCoreHarness(endpoints: 1)
+    harness.step(ClientCore.Event(.call(id, call)))
+    harness.step(.responded(try #require(harness.opened.first).stream, result))
+    return StoreEvent(try #require(harness.reports.first))
   }
 
-  @Test func `each call is answered in its own kind`() throws {
-    let answers: [(StoreCall, Bytes, StoreResult)] = [
+  @Test func `each kind of call gets the matching kind of result`() throws {
+    let cases: [(StoreCall, Bytes, StoreResult)] = [
       (
         .range(RangeRequest(key: "k")), RangeResponse(count: 3).encoded,
         .range(RangeResponse(count: 3))
@@ -38,30 +38,31 @@ private let id = StoreCallID(1)
         .leaseKeepAlive(ttlSeconds: 0)
       ),
     ]
-    for (call, bytes, wanted) in answers {
-      #expect(try answer(to: call, .success(bytes)) == .answered(id, wanted))
+    for (call, bytes, expected) in cases {
+      #expect(try event(to: call, .success(bytes)) == .completed(id, expected))
     }
   }
 
-  /// What may have been handed on to the store's leader is unknown; what was refused before is not.
+  /// The outcome is unknown if the request may have been forwarded to the leader, and definite if
+  /// it was rejected before.
   @Test(arguments: [
-    (CallFailure.status(.noSpace), StoreResult.refused(.noSpace)),
-    (.status(.permissionDenied), .refused(.permissionDenied)),
-    (.status(.tooManyRequests), .refused(.tooManyRequests)),
-    (.status(.leaseNotFound), .refused(.leaseNotFound)),
+    (CallFailure.status(.noSpace), StoreResult.rejected(.noSpace)),
+    (.status(.permissionDenied), .rejected(.permissionDenied)),
+    (.status(.tooManyRequests), .rejected(.tooManyRequests)),
+    (.status(.leaseNotFound), .rejected(.leaseNotFound)),
     (.status(.leaderChanged), .unknown), (.status(.timedOut), .unknown),
     (.status(.stopped), .unknown), (.status(.deadlineExceeded), .unknown),
     (reset, .unknown), (.deadline, .unknown),
   ])
-  func `a write that fails is refused or its outcome unknown`(
-    failure: CallFailure, wanted: StoreResult
+  func `a failed write is reported as rejected or as having an unknown outcome`(
+    failure: CallFailure, expected: StoreResult
   ) throws {
-    #expect(try answer(to: .txn(write), .failure(failure)) == .answered(id, wanted))
+    #expect(try event(to: .txn(write), .failure(failure)) == .completed(id, expected))
   }
 
-  @Test func `deliveries name the last revision that they complete`() {
+  @Test func `a watch delivery carries the last revision that it completes`() {
     let watch = StoreWatchID(1)
-    // Catching up: the header lies ahead of the events.
+    // While the watch catches up, the header's revision is ahead of the events.
     let events = WatchResponse(header: header(9), events: [put("k", at: 5)])
     #expect(
       StoreEvent(.delivered(watch, .success(WatchBatch(events))))

@@ -7,12 +7,12 @@ import Synchronization
 
 @testable import StoreClient
 
-/// Members that answer as a test says, and record what they were asked.
+/// Fake members that respond as a test scripts them, and record their requests.
 final class ScriptedMembers: Sendable {
   struct Script: Sendable {
-    /// How the calls end, in order; further ones find the connection broken.
+    /// The results of the calls, in order. Further calls fail with a broken connection.
     var calls: [Result<Bytes, CallFailure>] = []
-    /// What each stream brings, in order, before it falls silent.
+    /// The messages that each stream delivers before it goes idle.
     var streams: [[Bytes]] = []
   }
 
@@ -27,20 +27,20 @@ final class ScriptedMembers: Sendable {
     state = Mutex(State(scripts: scripts))
   }
 
-  /// `endpoint dial` for each connection, `endpoint method` for each call and stream, `endpoint
-  /// cancel`, `endpoint pause` and `endpoint resume` for what a stream is told.
+  /// The log: `endpoint dial` for each connection, `endpoint method` for each call and stream, and
+  /// `endpoint cancel`, `endpoint pause` or `endpoint resume` for stream operations.
   var log: [String] { state.withLock(\.log) }
 
-  func note(_ line: String) { state.withLock { $0.log.append(line) } }
+  func record(_ line: String) { state.withLock { $0.log.append(line) } }
 
-  /// A client of these members, which uses `loop`.
+  /// Returns a client of these members that uses `loop`.
   func client(
     _ endpoints: [StoreEndpoint], options: StoreClientOptions = StoreClientOptions(),
     credentials: StoreCredentials = StoreCredentials(), loop: EventLoop
   ) -> StoreClient {
     StoreClient(
       endpoints: endpoints, credentials: credentials, options: options,
-      connector: ScriptedConnector(members: self, loop: loop), first: 0, loop: loop)
+      connector: ScriptedConnector(members: self, loop: loop), initialEndpoint: 0, loop: loop)
   }
 
   fileprivate func nextCall(_ endpoint: String) -> Result<Bytes, CallFailure>? {
@@ -63,7 +63,7 @@ private struct ScriptedConnector: MemberConnector {
   let loop: EventLoop
 
   func connect(to endpoint: StoreEndpoint) throws(CallFailure) -> any MemberConnection {
-    members.note("\(endpoint.text) dial")
+    members.record("\(endpoint.text) dial")
     return ScriptedConnection(members: members, endpoint: endpoint.text, loop: loop)
   }
 }
@@ -83,11 +83,11 @@ private final class ScriptedConnection: MemberConnection {
     _ method: MethodPath, _ request: Bytes, token: String?, timeout: Duration,
     completion: @escaping (Result<Bytes, CallFailure>) -> Void
   ) -> any MemberStream {
-    members.note("\(endpoint) \(method)" + (token.map { " token=\($0)" } ?? ""))
+    members.record("\(endpoint) \(method)" + (token.map { " token=\($0)" } ?? ""))
     let stream = ScriptedStream(members: members, endpoint: endpoint)
-    let answer = members.nextCall(endpoint) ?? .failure(lost)
-    // Handlers never run within the verb that was given them.
-    loop.submitLocally { if !stream.isCancelled { completion(answer) } }
+    let result = members.nextCall(endpoint) ?? .failure(lost)
+    // Handlers never run synchronously within the method that received them.
+    loop.submitLocally { if !stream.isCancelled { completion(result) } }
     return stream
   }
 
@@ -95,7 +95,7 @@ private final class ScriptedConnection: MemberConnection {
     _ method: MethodPath, _ first: Bytes, token: String?,
     handler: @escaping (StreamEvent) -> Void
   ) -> any MemberStream {
-    members.note("\(endpoint) \(method)" + (token.map { " token=\($0)" } ?? ""))
+    members.record("\(endpoint) \(method)" + (token.map { " token=\($0)" } ?? ""))
     let stream = ScriptedStream(members: members, endpoint: endpoint)
     let messages = members.nextStream(endpoint)
     loop.submitLocally { [lost] in
@@ -120,12 +120,12 @@ private final class ScriptedStream: MemberStream {
     self.endpoint = endpoint
   }
 
-  func send(_ message: Bytes) { members.note("\(endpoint) send") }
-  func pause() { members.note("\(endpoint) pause") }
-  func resume() { members.note("\(endpoint) resume") }
+  func send(_ message: Bytes) { members.record("\(endpoint) send") }
+  func pause() { members.record("\(endpoint) pause") }
+  func resume() { members.record("\(endpoint) resume") }
 
   func cancel() {
     isCancelled = true
-    members.note("\(endpoint) cancel")
+    members.record("\(endpoint) cancel")
   }
 }

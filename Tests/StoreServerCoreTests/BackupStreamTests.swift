@@ -4,8 +4,8 @@ import Testing
 
 @testable import StoreServerCore
 
-@Suite struct `A member's backup` {
-  @Test func `ends when nobody reads it for thirty seconds`() throws {
+@Suite struct `Backup streams` {
+  @Test func `a backup ends if its client does not read for thirty seconds`() throws {
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()
     let value = Bytes(Array(repeating: 1, count: 50_000))
@@ -14,10 +14,10 @@ import Testing
       cluster.send(id, .snapshot, SnapshotRequest()), cluster.send(id, .snapshot, SnapshotRequest())
     )
     cluster.step(id, clients: [.congested(unread)])
-    cluster.pass(.seconds(29))
-    #expect(cluster.answers[read]?.end == .ok)
-    #expect(cluster.answers[unread]?.end == nil)
-    cluster.pass(.seconds(2))
-    #expect(cluster.answers[unread]?.end == .backupNotRead)
+    cluster.advance(.seconds(29))
+    #expect(cluster.responses[read]?.end == .ok)
+    #expect(cluster.responses[unread]?.end == nil)
+    cluster.advance(.seconds(2))
+    #expect(cluster.responses[unread]?.end == .backupNotRead)
   }
 }

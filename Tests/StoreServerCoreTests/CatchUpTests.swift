@@ -7,8 +7,8 @@ import Testing
 
 @testable import StoreServerCore
 
-/// A checkpoint is an old state; what came after it follows behind a start.
-@Suite struct `A member that starts again` {
+/// A checkpoint is an old state, and later entries are applied only after the start.
+@Suite struct `Catch-up after a restart` {
   private let all = RangeRequest(key: Bytes([0]), rangeEnd: Bytes([0]), serializable: true)
 
   private func write(_ cluster: TestCluster, _ count: Int, at id: NodeID) throws {
@@ -16,11 +16,11 @@ import Testing
   }
 
   private func keys(_ cluster: TestCluster, _ origin: RequestOrigin) throws -> Int? {
-    let messages = cluster.answers[origin]?.messages ?? []
+    let messages = cluster.responses[origin]?.messages ?? []
     return try messages.first.map { try RangeResponse(decoding: $0).kvs.count }
   }
 
-  @Test func `answers a serializable read once it has all it had`() throws {
+  @Test func `a restarted member serves a serializable read only after it has caught up`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     try write(cluster, 40, at: leader)
@@ -29,30 +29,30 @@ import Testing
     try cluster.start(killed)
     let origin = cluster.send(killed, .range, all)
     #expect(try keys(cluster, origin) == nil, "no leader has told it how far the cluster is")
-    cluster.pass(until: { cluster.answers[origin]?.end == .ok }, "an answer")
+    cluster.advance(until: { cluster.responses[origin]?.end == .ok }, "an answer")
     #expect(try keys(cluster, origin) == 40)
   }
 
-  @Test func `tells a watch from now no old write`() throws {
+  @Test func `a watch from the current revision gets no old writes after a restart`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     try write(cluster, 10, at: leader)
     let killed = try #require(cluster.ids.first { $0 != leader })
     try cluster.kill(killed)
-    // Written while it is away: old news for a watch that begins later.
+    // These writes happen while the member is down, so a later watch must not see them.
     try write(cluster, 30, at: leader)
     try cluster.start(killed)
     let watch = WatchCreateRequest(key: Bytes([0]), rangeEnd: Bytes([0]))
     let origin = cluster.send(killed, .watch, WatchRequest(requestUnion: .create(watch)))
-    cluster.pass(until: { cluster.answers[origin] != nil }, "the watch is created")
+    cluster.advance(until: { cluster.responses[origin] != nil }, "the watch is created")
     let last = try cluster.put(leader, "new", "v")
-    cluster.pass(.milliseconds(300))
-    let responses = try #require(cluster.answers[origin]).decoded(WatchResponse.self)
+    cluster.advance(.milliseconds(300))
+    let responses = try #require(cluster.responses[origin]).decoded(WatchResponse.self)
     let revisions = responses.flatMap(\.events).compactMap(\.kv?.modRevision)
     #expect(revisions == [try #require(last.header?.revision)])
   }
 
-  @Test func `forgets a watch whose client went while it waited`() throws {
+  @Test func `a waiting watch is dropped when its client disconnects`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let killed = try #require(cluster.ids.first { $0 != leader })
@@ -61,12 +61,12 @@ import Testing
     let watch = WatchCreateRequest(key: "k")
     let origin = cluster.send(killed, .watch, WatchRequest(requestUnion: .create(watch)))
     cluster.step(killed, clients: [.closed(origin)])
-    cluster.pass(.seconds(1))
-    #expect(try cluster.figures(killed).watchers == 0)
+    cluster.advance(.seconds(1))
+    #expect(try cluster.stats(killed).watchers == 0)
   }
 
-  /// Nobody would ever close what a stream that has ended had asked for.
-  @Test func `forgets a watch whose stream ended while it waited`() throws {
+  /// Otherwise the watch of an ended stream would never be closed.
+  @Test func `a waiting watch is dropped when its stream ends`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let killed = try #require(cluster.ids.first { $0 != leader })
@@ -78,13 +78,13 @@ import Testing
       let item = ClientEvent.request(origin, .watch, nil, body: body)
       cluster.step(killed, clients: [item])
     }
-    cluster.pass(.seconds(1))
-    #expect(cluster.answers[origin]?.end != nil)
-    #expect(try cluster.figures(killed).watchers == 0)
+    cluster.advance(.seconds(1))
+    #expect(cluster.responses[origin]?.end != nil)
+    #expect(try cluster.stats(killed).watchers == 0)
   }
 
-  /// What a leader could not replicate lies behind what is committed, and is nobody's yet.
-  @Test func `answers alone with exactly what it had`() throws {
+  /// Entries that the leader could not replicate are uncommitted, so they must not be visible.
+  @Test func `a member restarted without peers serves exactly its previous state`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     try write(cluster, 20, at: leader)
@@ -94,31 +94,31 @@ import Testing
     try cluster.kill(leader)
     try cluster.start(leader)
     let origin = cluster.send(leader, .range, all)
-    cluster.pass(until: { cluster.answers[origin]?.end != nil }, "an answer without a leader")
+    cluster.advance(until: { cluster.responses[origin]?.end != nil }, "an answer without a leader")
     #expect(try keys(cluster, origin) == 20)
   }
 
-  /// A leader applies what its followers have on their disks, before its own has it.
-  @Test func `stays silent alone where its log lacks what it had applied`() throws {
+  /// A leader applies entries that are durable on its followers before they are on its own disk.
+  @Test func `a member without peers serves nothing if its log lacks applied entries`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     try cluster.node(leader).isDiskStalled = true
-    // A quorum of the others makes it durable, and the leader answers.
+    // The other members form a quorum, so the leader responds.
     _ = try cluster.put(leader, "a", "1")
     for other in cluster.ids where other != leader { try cluster.kill(other) }
     try cluster.kill(leader)
     try cluster.node(leader).isDiskStalled = false
     try cluster.start(leader)
     let origin = cluster.send(leader, .range, all)
-    cluster.pass(.seconds(5))
-    #expect(cluster.answers[origin] == nil)
+    cluster.advance(.seconds(5))
+    #expect(cluster.responses[origin] == nil)
     for other in cluster.ids where other != leader { try cluster.start(other) }
-    cluster.pass(until: { cluster.answers[origin]?.end != nil }, "an answer with a leader")
+    cluster.advance(until: { cluster.responses[origin]?.end != nil }, "an answer with a leader")
     #expect(try keys(cluster, origin) == 1)
   }
 
-  @Test func `answers a read that nobody can answer with an error in time`() throws {
+  @Test func `a read that cannot be served times out`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     try cluster.node(leader).isDiskStalled = true
@@ -127,33 +127,33 @@ import Testing
     try cluster.node(leader).isDiskStalled = false
     try cluster.start(leader)
     let origin = cluster.send(leader, .range, all)
-    cluster.pass(.seconds(8))
-    #expect(cluster.answers[origin]?.end == .timedOut)
+    cluster.advance(.seconds(8))
+    #expect(cluster.responses[origin]?.end == .timedOut)
   }
 }
 
-@Suite struct `A new member` {
-  @Test func `delays its status for a few seconds, and then reports it without a leader`() throws {
+@Suite struct `Catch-up of a new member` {
+  @Test func `a new member delays its status, and then reports that it has no leader`() throws {
     let cluster = try TestCluster()
     for other in cluster.ids.dropFirst() { try cluster.kill(other) }
     let origin = cluster.send(cluster.ids[0], .status, StatusRequest())
-    cluster.pass(.seconds(5))
-    #expect(cluster.answers[origin] == nil)
-    cluster.pass(.seconds(2))
-    #expect(cluster.answers[origin]?.end == .ok)
+    cluster.advance(.seconds(5))
+    #expect(cluster.responses[origin] == nil)
+    cluster.advance(.seconds(2))
+    #expect(cluster.responses[origin]?.end == .ok)
   }
 }
 
-@Suite struct `The mark of what is applied` {
+@Suite struct `The applied mark` {
   private let older = AppliedMark(EntryID(term: Term(2), index: LogIndex(9)))
   private let newer = AppliedMark(EntryID(term: Term(3), index: LogIndex(10)))
 
-  @Test func `is the later of two slots`() {
+  @Test func `the later of the two slots is used`() {
     #expect(AppliedMark.latest(in: Bytes(older.encoded.array + newer.encoded.array)) == newer)
     #expect(AppliedMark.latest(in: Bytes(newer.encoded.array + older.encoded.array)) == newer)
   }
 
-  @Test func `is the other slot where a kill hit one in the middle`() {
+  @Test func `the other slot is used if a kill interrupted a write`() {
     for cut in 0..<AppliedMark.slotBytes {
       let torn = newer.encoded.array.prefix(cut) + older.encoded.array.dropFirst(cut)
       let found = AppliedMark.latest(in: Bytes(older.encoded.array + torn))
@@ -161,7 +161,7 @@ import Testing
     }
   }
 
-  @Test func `is none in a new file, an empty one and a damaged one`() {
+  @Test func `a new, empty or damaged file has no mark`() {
     #expect(AppliedMark.latest(in: Bytes([UInt8](repeating: 0, count: 64))) == nil)
     #expect(AppliedMark.latest(in: Bytes()) == nil)
     #expect(AppliedMark.latest(in: Bytes([UInt8](repeating: 0xFF, count: 64))) == nil)

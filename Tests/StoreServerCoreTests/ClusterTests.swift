@@ -8,23 +8,23 @@ import WAL
 
 @testable import StoreServerCore
 
-@Suite struct `Members that answer clients` {
+@Suite struct `Serving clients` {
   @Test(arguments: [1, 3])
-  func `has a leader without waiting for a time-out when it starts`(count: Int) throws {
+  func `a new cluster elects a leader without waiting for a timeout`(count: Int) throws {
     let cluster = try TestCluster(count)
     for id in cluster.ids { cluster.step(id, .started) }
-    cluster.pass(.milliseconds(300))
+    cluster.advance(.milliseconds(300))
     let leader = try #require(cluster.leader)
     guard let follower = cluster.ids.first(where: { $0 != leader }) else { return }
-    let term = try cluster.figures(leader).term
+    let term = try cluster.stats(leader).term
     try cluster.kill(follower)
     try cluster.start(follower)
     cluster.step(follower, .started)
-    cluster.pass(.seconds(2))
-    #expect(try cluster.leader == leader && cluster.figures(leader).term == term)
+    cluster.advance(.seconds(2))
+    #expect(try cluster.leader == leader && cluster.stats(leader).term == term)
   }
 
-  @Test func `one member alone elects itself, writes and reads`() throws {
+  @Test func `a single member elects itself and serves writes and reads`() throws {
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()
     let put = try cluster.put(id, "a", "1")
@@ -37,7 +37,7 @@ import WAL
     #expect(got.kvs.map(\.modRevision) == [2])
   }
 
-  @Test func `a write at any member is read at any member`() throws {
+  @Test func `a write to any member can be read from any member`() throws {
     let cluster = try TestCluster()
     _ = try cluster.awaitLeader()
     for (position, id) in cluster.ids.enumerated() {
@@ -51,11 +51,11 @@ import WAL
     }
   }
 
-  @Test func `a turn's writes are one entry and one write to the log`() throws {
+  @Test func `the writes of one step become one entry and one log write`() throws {
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
-    let before = try cluster.figures(id).lastIndex
+    cluster.advance(.seconds(1))
+    let before = try cluster.stats(id).lastIndex
     let writes = try cluster.node(id).diskWrites
     let origins = (0..<100).map { _ in cluster.newOrigin() }
     let items = origins.enumerated().map { number, origin in
@@ -64,23 +64,25 @@ import WAL
     }
     cluster.step(id, clients: items)
     cluster.settle()
-    for origin in origins { #expect(cluster.answers[origin]?.end == .ok) }
-    #expect(try cluster.figures(id).lastIndex.value == before.value + 1)
+    for origin in origins { #expect(cluster.responses[origin]?.end == .ok) }
+    #expect(try cluster.stats(id).lastIndex.value == before.value + 1)
     #expect(try cluster.node(id).diskWrites == writes + 1)
   }
 
-  @Test func `a Txn compares and writes; one that only reads leaves the log alone`() throws {
+  @Test func `a transaction compares and writes, and a read-only one does not enter the log`()
+    throws
+  {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     _ = try cluster.put(leader, "a", "1")
-    cluster.pass(.seconds(1))
-    let before = try cluster.figures(leader).lastIndex
+    cluster.advance(.seconds(1))
+    let before = try cluster.stats(leader).lastIndex
     var range = RequestOp()
     range.request = .range(RangeRequest(key: "a"))
     let read: TxnResponse = try cluster.call(
       leader, .transaction, TxnRequest(compare: [], success: [range], failure: []))
     #expect(read.succeeded)
-    #expect(try cluster.figures(leader).lastIndex == before)
+    #expect(try cluster.stats(leader).lastIndex == before)
     var compare = Compare()
     compare.key = "a"
     compare.target = .value
@@ -94,11 +96,11 @@ import WAL
     #expect(try cluster.value(leader, "a") == "2")
   }
 
-  @Test func `requests that etcd refuses are refused before they are proposed`() throws {
+  @Test func `requests that etcd rejects are rejected before they are proposed`() throws {
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
-    let before = try cluster.figures(id).lastIndex
+    cluster.advance(.seconds(1))
+    let before = try cluster.stats(id).lastIndex
     #expect(throws: EtcdStatus.keyNotProvided) { _ = try cluster.put(id, "", "x") }
     let big = Bytes([UInt8](repeating: 1, count: 1 << 18))
     #expect(throws: EtcdStatus.requestTooLarge) { _ = try cluster.put(id, "k", big) }
@@ -106,43 +108,43 @@ import WAL
       let _: LeaseGrantResponse = try cluster.call(
         id, .leaseGrant, LeaseGrantRequest(ttl: 9_000_000_001, id: 0))
     }
-    #expect(try cluster.figures(id).lastIndex == before)
+    #expect(try cluster.stats(id).lastIndex == before)
   }
 
-  @Test func `without a leader a write ends in a timeout, 5 s and two elections later`() throws {
+  @Test func `without a leader, a write times out after 5 s plus two election timeouts`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
-    cluster.cut = Set(cluster.ids)
-    cluster.pass(.seconds(5))
+    cluster.partitioned = Set(cluster.ids)
+    cluster.advance(.seconds(5))
     let origin = cluster.send(follower, .put, PutRequest(key: "a", value: "1"))
     let read = cluster.send(follower, .range, RangeRequest(key: "a"))
     let serializable = cluster.send(
       follower, .range, RangeRequest(key: "a", serializable: true))
     cluster.settle()
-    #expect(cluster.answers[serializable]?.end == .ok)
-    cluster.pass(.milliseconds(6900))
-    #expect(cluster.answers[origin] == nil)
-    cluster.pass(.milliseconds(200))
-    #expect(cluster.answers[origin]?.end == .timedOut)
-    #expect(cluster.answers[read]?.end == .timedOut)
+    #expect(cluster.responses[serializable]?.end == .ok)
+    cluster.advance(.milliseconds(6900))
+    #expect(cluster.responses[origin] == nil)
+    cluster.advance(.milliseconds(200))
+    #expect(cluster.responses[origin]?.end == .timedOut)
+    #expect(cluster.responses[read]?.end == .timedOut)
   }
 
   @Test func `a write that waited for a leader is proposed once there is one`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
-    cluster.cut = [leader]
-    cluster.pass(until: { (try? cluster.figures(follower).leader) != leader }, "leader lost")
+    cluster.partitioned = [leader]
+    cluster.advance(until: { (try? cluster.stats(follower).leader) != leader }, "leader lost")
     let origin = cluster.send(follower, .put, PutRequest(key: "late", value: "1"))
-    cluster.pass(until: { cluster.answers[origin]?.end == .ok }, "the write is answered")
+    cluster.advance(until: { cluster.responses[origin]?.end == .ok }, "the write is answered")
     #expect(try cluster.value(follower, "late") == "1")
   }
 
-  @Test func `members that publish themselves are listed with name and URLs`() throws {
+  @Test func `members are listed with their published names and URLs`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     let list: MemberListResponse = try cluster.call(
       leader, .memberList, MemberListRequest(linearizable: true))
     #expect(list.members.map(\.id) == cluster.ids.map(\.value))
@@ -160,25 +162,25 @@ import WAL
       let status: StatusResponse = try cluster.call(id, .status, StatusRequest())
       #expect(status.leader == leader.value)
       #expect(status.version == "3.6.13")
-      #expect(status.raftTerm == (try cluster.figures(leader).term.value))
+      #expect(status.raftTerm == (try cluster.stats(leader).term.value))
       #expect(status.errors.isEmpty)
     }
   }
 
-  @Test func `with no change nothing is written and nothing is read`() throws {
+  @Test func `an idle cluster neither writes nor reads`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let _: LeaseGrantResponse = try cluster.call(
       leader, .leaseGrant, LeaseGrantRequest(ttl: 3600, id: 7))
-    cluster.pass(.seconds(2))
+    cluster.advance(.seconds(2))
     let before = try cluster.ids.map { try cluster.node($0).diskWrites }
-    let ranges = try cluster.ids.map { try cluster.figures($0).ranges }
-    cluster.pass(.seconds(60))
+    let ranges = try cluster.ids.map { try cluster.stats($0).ranges }
+    cluster.advance(.seconds(60))
     #expect(try cluster.ids.map { try cluster.node($0).diskWrites } == before)
-    #expect(try cluster.ids.map { try cluster.figures($0).ranges } == ranges)
+    #expect(try cluster.ids.map { try cluster.stats($0).ranges } == ranges)
   }
 
-  @Test func `equal events give equal effects`() throws {
+  @Test func `the same events produce the same effects`() throws {
     func run() throws -> UInt32 {
       let cluster = try TestCluster(3, seed: 99)
       let leader = try cluster.awaitLeader()
@@ -187,21 +189,21 @@ import WAL
       }
       let _: LeaseGrantResponse = try cluster.call(
         leader, .leaseGrant, LeaseGrantRequest(ttl: 3, id: 0))
-      cluster.pass(.seconds(5))
+      cluster.advance(.seconds(5))
       return cluster.trace.value
     }
     #expect(try run() == run())
   }
 
-  @Test func `more requests than the bound are refused at once`() throws {
+  @Test func `requests beyond the pending limit are rejected immediately`() throws {
     let cluster = try TestCluster(3) { $0.limits.requestsPendingMax = 10 }
     let leader = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
-    cluster.cut = Set(cluster.ids)
+    cluster.advance(.seconds(1))
+    cluster.partitioned = Set(cluster.ids)
     let origins = (0..<12).map { _ in
       cluster.send(leader, .put, PutRequest(key: "k", value: "v"))
     }
-    let ends = origins.map { cluster.answers[$0]?.end }
+    let ends = origins.map { cluster.responses[$0]?.end }
     #expect(ends.prefix(10).allSatisfy { $0 == nil })
     #expect(ends.suffix(2).allSatisfy { $0 == .tooManyRequests })
   }

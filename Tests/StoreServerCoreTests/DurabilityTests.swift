@@ -8,7 +8,8 @@ import WAL
 
 @testable import StoreServerCore
 
-/// Small enough that a few hundred writes bring checkpoints, sealed segments and compacted logs.
+/// Lowers the limits so that a few hundred writes cause checkpoints, sealed segments and log
+/// compaction.
 func smallCheckpoints(_ configuration: inout MemberConfiguration) {
   configuration.limits.checkpointLogBytes = 64 << 10
   configuration.limits.checkpointWriteBytes = 8 << 10
@@ -16,18 +17,18 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
   configuration.limits.snapshotChunksInFlight = 2
   configuration.keySpace = KeySpaceConfiguration(segmentBytes: 32 << 10)
   configuration.logTailBytesMax = 4 << 10
-  configuration.logLackedBytesMax = 0
+  configuration.logCatchUpBytesMax = 0
 }
 
-@Suite struct `Members that stop and start` {
-  @Test func `all that was acknowledged is there after a restart of all`() throws {
+@Suite struct `Member restarts` {
+  @Test func `all acknowledged writes survive a restart of all members`() throws {
     let cluster = try TestCluster()
     var random = PRNG(seed: 1)
     let leader = try cluster.awaitLeader()
     for number in 0..<50 {
       _ = try cluster.put(cluster.ids[number % 3], Bytes("k\(number)"), Bytes("v\(number)"))
     }
-    let revision = try cluster.figures(leader).revision
+    let revision = try cluster.stats(leader).revision
     for id in cluster.ids { try cluster.kill(id, losingPower: &random) }
     for id in cluster.ids { try cluster.start(id) }
     _ = try cluster.awaitLeader()
@@ -35,12 +36,12 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
       for number in 0..<50 {
         #expect(try cluster.value(id, Bytes("k\(number)")) == Bytes("v\(number)"))
       }
-      #expect(try cluster.figures(id).revision == revision)
+      #expect(try cluster.stats(id).revision == revision)
     }
   }
 
   @Test(arguments: 0..<12)
-  func `members that lose power at any moment keep what they acknowledged`(seed: Int) throws {
+  func `acknowledged writes survive a power loss at any moment`(seed: Int) throws {
     let cluster = try TestCluster(3, seed: UInt64(seed), smallCheckpoints)
     var random = PRNG(seed: UInt64(seed))
     _ = try cluster.awaitLeader()
@@ -57,12 +58,12 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
       let victim = cluster.ids[random.below(3)]
       try cluster.kill(victim, losingPower: &random)
       cluster.settle()
-      cluster.pass(.seconds(random.below(3)))
-      for write in sent where cluster.answers[write.origin]?.end == .ok {
+      cluster.advance(.seconds(random.below(3)))
+      for write in sent where cluster.responses[write.origin]?.end == .ok {
         acknowledged[write.key] = write.value
       }
       try cluster.start(victim)
-      cluster.pass(.seconds(3))
+      cluster.advance(.seconds(3))
     }
     _ = try cluster.awaitLeader()
     #expect(acknowledged.count > 50)
@@ -70,13 +71,13 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
       for (key, value) in acknowledged { #expect(try cluster.value(id, key) == value) }
     }
     let hashes = try cluster.ids.map { id -> UInt32 in
-      let answer: HashKVResponse = try cluster.call(id, .hashKV, HashKVRequest())
-      return answer.hash
+      let response: HashKVResponse = try cluster.call(id, .hashKV, HashKVRequest())
+      return response.hash
     }
     #expect(Set(hashes).count == 1)
   }
 
-  @Test func `a checkpoint lets the log go and a restart begins behind it`() throws {
+  @Test func `a checkpoint releases the log, and a restart continues from it`() throws {
     let cluster = try TestCluster(1, smallCheckpoints)
     let id = try cluster.awaitLeader()
     for number in 0..<300 {
@@ -88,29 +89,29 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     let checkpoints = node.reports.filter { if case .checkpointed = $0 { true } else { false } }
     #expect(checkpoints.count >= 3)
     #expect(try node.disk.list("checkpoint").contains { $0.hasSuffix(".segment") })
-    let revision = try cluster.figures(id).revision
+    let revision = try cluster.stats(id).revision
     var random = PRNG(seed: 3)
     try cluster.kill(id, losingPower: &random)
     try cluster.start(id)
     _ = try cluster.awaitLeader()
-    #expect(try cluster.figures(id).revision == revision)
+    #expect(try cluster.stats(id).revision == revision)
     for number in 260..<300 {
       #expect(
         try cluster.value(id, Bytes("k\(number % 40)"))
           == Bytes([UInt8](repeating: UInt8(number % 251), count: 900)))
     }
-    // Files that no checkpoint names are gone.
+    // Files that no checkpoint lists are deleted.
     let named = Set(try cluster.storedSegments(id).map(\.fileName))
     let files = try node.disk.list("checkpoint").filter { $0.hasSuffix(".segment") }
     #expect(Set(files) == named)
   }
 
-  @Test func `a member whose segments lie in files goes on, and serves a snapshot`() throws {
+  @Test func `a member with memory-mapped segments keeps working and serves a snapshot`() throws {
     let cluster = try TestCluster(3, smallCheckpoints)
     let leader = try cluster.awaitLeader()
     let behind = try #require(cluster.ids.first { $0 != leader })
-    cluster.pass(.seconds(1))
-    cluster.cut = [behind]
+    cluster.advance(.seconds(1))
+    cluster.partitioned = [behind]
     let node = try cluster.node(leader)
     var mapped = 0
     for number in 0..<400 {
@@ -127,13 +128,13 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     }
     #expect(mapped > 5)
     #expect(node.member?.mappableSegments.isEmpty == true)
-    cluster.cut = []
+    cluster.partitioned = []
     let other = try cluster.node(behind)
-    cluster.pass(
+    cluster.advance(
       until: {
         other.reports.contains { if case .snapshotInstalled = $0 { true } else { false } }
       }, "a snapshot is installed")
-    cluster.pass(.seconds(2))
+    cluster.advance(.seconds(2))
     for number in 310..<400 {
       for id in [leader, behind] {
         let found = try cluster.get(id, Bytes("k\(number % 90)"), serializable: true).kvs.first
@@ -152,88 +153,88 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     create.key = "watched"
     cluster.send(behind, .watch, WatchRequest(requestUnion: .create(create)), on: origin)
     cluster.settle()
-    cluster.cut = [behind]
+    cluster.partitioned = [behind]
     for number in 0..<400 {
       _ = try cluster.put(
         leader, Bytes("k\(number)"), Bytes([UInt8](repeating: UInt8(number % 251), count: 900)))
       if number % 100 == 0 { _ = try cluster.put(leader, "watched", Bytes("\(number)")) }
     }
-    cluster.cut = []
+    cluster.partitioned = []
     let node = try cluster.node(behind)
-    cluster.pass(
+    cluster.advance(
       until: {
         node.reports.contains { if case .snapshotInstalled = $0 { true } else { false } }
       }, "a snapshot is installed")
-    cluster.pass(.seconds(2))
+    cluster.advance(.seconds(2))
     for number in stride(from: 0, to: 400, by: 37) {
       let value = try cluster.get(behind, Bytes("k\(number)"), serializable: true).kvs.first?.value
       #expect(value == Bytes([UInt8](repeating: UInt8(number % 251), count: 900)))
     }
-    // The watch saw every change, though the member did not apply them one by one.
-    let responses = try #require(cluster.answers[origin]).decoded(WatchResponse.self)
+    // The watch saw every change, although the member did not apply them individually.
+    let responses = try #require(cluster.responses[origin]).decoded(WatchResponse.self)
     #expect(responses.flatMap(\.events).compactMap(\.kv?.value) == ["0", "100", "200", "300"])
-    // What it installed is durable.
+    // The installed snapshot is durable.
     var random = PRNG(seed: 5)
-    let revision = try cluster.figures(behind).revision
+    let revision = try cluster.stats(behind).revision
     try cluster.kill(behind, losingPower: &random)
     try cluster.start(behind)
-    #expect(try cluster.figures(behind).revision > 300)
-    cluster.pass(.seconds(3))
-    #expect(try cluster.figures(behind).revision == revision)
+    #expect(try cluster.stats(behind).revision > 300)
+    cluster.advance(.seconds(3))
+    #expect(try cluster.stats(behind).revision == revision)
   }
 
-  @Test func `a snapshot goes on after the sender is replaced`() throws {
+  @Test func `a snapshot transfer continues after the sender is replaced`() throws {
     let cluster = try TestCluster(3, smallCheckpoints)
     let leader = try cluster.awaitLeader()
     let behind = try #require(cluster.ids.first { $0 != leader })
-    cluster.cut = [behind]
+    cluster.partitioned = [behind]
     for number in 0..<400 {
       _ = try cluster.put(
         leader, Bytes("k\(number)"), Bytes([UInt8](repeating: UInt8(number % 251), count: 900)))
     }
-    cluster.cut = []
-    // Some frames pass, then the leader dies in the middle of the transfer.
-    cluster.pass(
+    cluster.partitioned = []
+    // Some frames are delivered, then the leader is killed during the transfer.
+    cluster.advance(
       until: { cluster.isReceivingSnapshot(behind) }, "a snapshot is on its way", settling: 3)
     var random = PRNG(seed: 8)
     try cluster.kill(leader, losingPower: &random)
-    cluster.pass(.seconds(20))
+    cluster.advance(.seconds(20))
     #expect(
       try cluster.get(behind, "k399", serializable: true).kvs.first?.value
         == Bytes([UInt8](repeating: UInt8(399 % 251), count: 900)))
   }
 }
 
-@Suite struct `Members whose disk fails` {
-  @Test func `a write that fails stops the member, and the others go on`() throws {
+@Suite struct `Disk failures` {
+  @Test func `a failed write stops the member, and the others continue`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     try cluster.node(leader).disk.operationsLeft = 1
     let origin = cluster.send(leader, .put, PutRequest(key: "a", value: "1"))
     cluster.settle()
     let node = try cluster.node(leader)
     #expect(node.stopped == .disk(.failed("disk", errno: 5)))
-    // It acknowledged nothing of its own, and says nothing more.
+    // The member acknowledged nothing, and emits no further effects.
     cluster.step(leader, .tick)
     for id in cluster.ids where id != leader { cluster.step(id, .disconnected(leader)) }
     node.member = nil
-    cluster.pass(until: { cluster.leader != nil }, "another leader")
+    cluster.advance(until: { cluster.leader != nil }, "another leader")
     let other = try #require(cluster.leader)
     _ = try cluster.put(other, "b", "2")
     #expect(try cluster.value(other, "b") == "2")
-    // The write was replicated before the disk was asked: its outcome may be either.
-    if cluster.answers[origin]?.end == .ok { #expect(try cluster.value(other, "a") == "1") }
+    // The write was replicated before the local disk write, so it may or may not be committed.
+    if cluster.responses[origin]?.end == .ok { #expect(try cluster.value(other, "a") == "1") }
   }
 
-  @Test func `a stalled disk holds up no other member's writes`() throws {
+  @Test func `a stalled disk does not delay writes that the other members can commit`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     try cluster.node(leader).isDiskStalled = true
     let origin = cluster.send(leader, .put, PutRequest(key: "a", value: "1"))
     cluster.settle()
-    #expect(cluster.answers[origin]?.end == .ok)
+    #expect(cluster.responses[origin]?.end == .ok)
     try cluster.node(leader).isDiskStalled = false
     cluster.settle()
     #expect(try cluster.value(leader, "a") == "1")
@@ -258,7 +259,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     #expect(node.disk.contents == before)
   }
 
-  @Test func `another cluster's is refused`() throws {
+  @Test func `the directory of another cluster is rejected`() throws {
     try expect(.otherCluster(found: 0xC1, expected: 0xC2)) { node in
       var configuration = node.configuration
       configuration.clusterID = 0xC2
@@ -266,7 +267,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     }
   }
 
-  @Test func `another member's is refused`() throws {
+  @Test func `the directory of another member is rejected`() throws {
     try expect(.otherMember(found: NodeID(0x1001), expected: NodeID(0x1002))) { node in
       MemberConfiguration(
         id: NodeID(0x1002), clusterID: 0xC1,
@@ -276,8 +277,8 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     }
   }
 
-  @Test func `one that lost its log never starts under its old name`() throws {
-    try expect(.log(.missing(folder: "wal"))) { node in
+  @Test func `a member that lost its log does not start with its old ID`() throws {
+    try expect(.log(.missing(directory: "wal"))) { node in
       for name in try node.disk.list("wal") {
         try node.disk.perform([.remove(FilePath("wal/" + name))])
       }
@@ -285,7 +286,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     }
   }
 
-  @Test func `one that lost the file with its name is not taken for a new one`() throws {
+  @Test func `a directory without its identity file is not treated as new`() throws {
     try expect(.identityLost(remains: "wal/0000000000000001.wal")) { node in
       try node.disk.perform([.remove("member")])
       return node.configuration
@@ -299,32 +300,32 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     }
   }
 
-  @Test func `a later version is refused by its number`() throws {
+  @Test func `a newer format version is rejected`() throws {
     try expect(.unknownVersion(file: "member", version: 2)) { node in
       node.disk["member"][8] = 2
       return node.configuration
     }
   }
 
-  @Test func `one that was lost whole never votes under its old name`() throws {
+  @Test func `a member that lost its entire directory never votes with its old ID`() throws {
     let cluster = try TestCluster()
     _ = try cluster.awaitLeader()
-    cluster.pass(.seconds(2))
+    cluster.advance(.seconds(2))
     var random = PRNG(seed: 2)
     let lost = cluster.ids[2]
     try cluster.kill(lost, losingPower: &random)
     let node = try cluster.node(lost)
     try node.disk.perform(node.disk.contents.keys.sorted().map { .remove(FilePath($0)) })
     try cluster.start(lost)
-    cluster.pass(.seconds(2))
+    cluster.advance(.seconds(2))
     #expect(node.stopped == .alreadyBootstrapped)
     #expect(node.reports.allSatisfy { if case .roleChanged = $0 { false } else { true } })
-    // The others go on without it.
+    // The other members continue without it.
     let leader = try cluster.awaitLeader()
     _ = try cluster.put(leader, "a", "1")
   }
 
-  @Test func `a start that was interrupted begins anew`() throws {
+  @Test func `an interrupted first start is repeated from the beginning`() throws {
     let cluster = try TestCluster(1)
     let configuration = try cluster.node(cluster.ids[0]).configuration
     for count in 0..<25 {
@@ -347,7 +348,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
   }
 }
 
-/// What a mapped file would hold, in memory.
+/// An in-memory stand-in for a mapped file.
 private final class MappedCopy: MappedFile {
   let bytes: UnsafeRawBufferPointer
 

@@ -6,7 +6,7 @@ import WAL
 
 @testable import StoreServerCore
 
-/// Hides bytes well enough for a test to tell which key was used. The real key has its own tests.
+/// A trivial cipher that lets a test detect which key was used. The real key has its own tests.
 private struct ToyKey: EncryptionKey {
   let name: UInt64
 
@@ -20,7 +20,7 @@ private struct ToyKey: EncryptionKey {
   }
 }
 
-@Suite struct `An encrypted data directory` {
+@Suite struct `Encryption at rest` {
   private static let secret: Bytes = "the secret of a client"
   private static let keys = [nil, ToyKey(name: 1), ToyKey(name: 2)]
 
@@ -38,7 +38,7 @@ private struct ToyKey: EncryptionKey {
     return (cluster, try cluster.node(id))
   }
 
-  /// Returns the names of the keys under which the secret lies on a disk; 0 stands for none.
+  /// Returns the names of the keys with which the secret is stored on disk. 0 means plaintext.
   private func keysInUse(_ node: TestNode) -> [UInt64] {
     let all = Array(node.disk.contents.values.joined().filter { $0 != 0 })
     return Self.keys.filter { key in
@@ -53,20 +53,20 @@ private struct ToyKey: EncryptionKey {
   }
 
   @Test(arguments: [(0, 1), (1, 2), (2, 0)])
-  func `comes wholly under the first key, wherever a loss of power interrupts that`(
+  func `a directory is fully re-encrypted with the first key despite power losses`(
     from: Int, to: Int
   ) throws {
     for operations in 0... {
       let (cluster, node) = try stopped(under: Self.keys[from])
       #expect(keysInUse(node) == [UInt64(from)])
       node.configuration.encryption = Encryption(
-        current: Self.keys[to], former: Self.keys.compactMap { $0 })
+        current: Self.keys[to], previous: Self.keys.compactMap { $0 })
       node.disk.operationsLeft = operations
       let isDone = (try? cluster.start(cluster.ids[0])) != nil
       var random = PRNG(seed: UInt64(operations))
       node.disk.operationsLeft = nil
       try cluster.kill(cluster.ids[0], losingPower: &random)
-      // Behind a start that has succeeded, the former keys are not needed any more.
+      // After a successful start, the previous keys are no longer needed.
       if isDone { node.configuration.encryption = Encryption(current: Self.keys[to]) }
       try cluster.start(cluster.ids[0])
       #expect(keysInUse(node) == [UInt64(to)], "after \(operations) operations")
@@ -75,7 +75,7 @@ private struct ToyKey: EncryptionKey {
     }
   }
 
-  @Test func `is left as it is by a member that lacks its key`() throws {
+  @Test func `a member without the key leaves the directory unchanged`() throws {
     let (cluster, node) = try stopped(under: ToyKey(name: 1))
     let before = node.disk.contents
     for key in [nil, ToyKey(name: 2)] {
@@ -87,12 +87,12 @@ private struct ToyKey: EncryptionKey {
     #expect(node.disk.contents == before)
   }
 
-  @Test func `takes a snapshot from members with other keys`() throws {
+  @Test func `a member installs a snapshot from members with other keys`() throws {
     var number = 0
     let cluster = try TestCluster { configuration in
       configuration.encryption = Encryption(current: Self.keys[number])
       (configuration.keySpace.segmentBytes, configuration.limits.checkpointLogBytes) = (1024, 4096)
-      (configuration.logTailBytesMax, configuration.logLackedBytesMax) = (0, 0)
+      (configuration.logTailBytesMax, configuration.logCatchUpBytesMax) = (0, 0)
       number += 1
     }
     let leader = try cluster.awaitLeader()
@@ -100,7 +100,7 @@ private struct ToyKey: EncryptionKey {
     try cluster.kill(late)
     for number in 0..<40 { _ = try cluster.put(leader, Bytes("k\(number)"), Self.secret) }
     try cluster.start(late)
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     let node = try cluster.node(late)
     #expect(node.reports.contains { if case .snapshotInstalled = $0 { true } else { false } })
     #expect(try cluster.value(late, "k0") == Self.secret)

@@ -6,7 +6,7 @@ import Testing
 
 @testable import StoreServerCore
 
-@Suite struct `The JSON gateway's conversions` {
+@Suite struct `JSON gateway conversions` {
   /// A call that a real etcd served through its gateway and through gRPC.
   private struct RecordedCall {
     let route: GatewayRoute
@@ -57,7 +57,7 @@ import Testing
 
   // MARK: - Requests
 
-  @Test func `requests become what Google's library encodes`() throws {
+  @Test func `requests are converted to the same bytes as by Google's library`() throws {
     for call in try recordedCalls() {
       var messages = try call.route.messages(in: call.jsonRequest)
       // Google's library packs the filters of a watch.
@@ -102,7 +102,7 @@ import Testing
     #expect(try failure(many, at: "/v3/watch")?.reason == .tooManyMessages(limit: 10_000))
   }
 
-  @Test func `invalid requests are refused with a reason`() throws {
+  @Test func `invalid requests are rejected with a reason`() throws {
     let cases: [(String, GatewayRequestError.Reason)] = [
       ("{", .unexpectedEnd), (#"{"key":"YQ"#, .unexpectedEnd), ("[]", .expected("an object")),
       (#"{"key":"YQ==",}"#, .expected("a string")), (#"{"key":1}"#, .expected("a string")),
@@ -138,7 +138,7 @@ import Testing
 
   // MARK: - Responses
 
-  @Test func `responses become what etcd's gateway sends`() throws {
+  @Test func `responses are converted to the same JSON as by etcd's gateway`() throws {
     for call in try recordedCalls() {
       let encoder = GatewayResponseEncoder(call.route)
       let expected = call.jsonResponse + (encoder.isStream ? "\n" : "")
@@ -146,7 +146,7 @@ import Testing
     }
   }
 
-  @Test func `a response in parts equals the whole response`() throws {
+  @Test func `a response converted in parts equals the complete response`() throws {
     let pairs = ["a", "b", "c"].map { KeyValue(key: $0, value: $0) }
     for count: Int64 in [0, 3] {
       let parts = [
@@ -154,9 +154,9 @@ import Testing
         RangeResponse(kvs: [pairs[1]]), RangeResponse(kvs: [pairs[2]], count: count),
       ].map(\.encoded)
       var encoder = GatewayResponseEncoder(try route("/v3/kv/range"))
-      let whole = try encoder.encode(Bytes(joining: parts))
+      let complete = try encoder.encode(Bytes(joining: parts))
       let chunks = try parts.map { try encoder.encode(part: $0) }
-      #expect(Bytes(joining: chunks + [encoder.ending]) == whole)
+      #expect(Bytes(joining: chunks + [encoder.ending]) == complete)
     }
   }
 
@@ -166,13 +166,13 @@ import Testing
     var mutated = bytes.array
     let syntax = Array(#"{}[]",:\u0189-.eE=n "#.utf8)
     for _ in 0...random.below(3) where !mutated.isEmpty {
-      let place = random.below(mutated.count)
+      let index = random.below(mutated.count)
       switch random.below(5) {
-      case 0: mutated[place] = UInt8(random.below(256))
-      case 1: mutated.insert(syntax[random.below(syntax.count)], at: place)
-      case 2: mutated.remove(at: place)
-      case 3: mutated.insert(contentsOf: mutated[random.below(place + 1)..<place], at: place)
-      default: mutated.removeLast(mutated.count - place)
+      case 0: mutated[index] = UInt8(random.below(256))
+      case 1: mutated.insert(syntax[random.below(syntax.count)], at: index)
+      case 2: mutated.remove(at: index)
+      case 3: mutated.insert(contentsOf: mutated[random.below(index + 1)..<index], at: index)
+      default: mutated.removeLast(mutated.count - index)
       }
     }
     return Bytes(mutated)

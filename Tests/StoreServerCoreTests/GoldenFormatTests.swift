@@ -35,32 +35,33 @@ import WAL
     (
       "forward",
       .forward(
-        life: 6, number: 7, term: Term(8),
+        incarnation: 6, number: 7, term: Term(8),
         commands: [
-          Command(
+          KVCommand(
             kind: .put, origin: NodeID(1), request: 9,
             identity: ClientIdentity(commonName: "n1", organizations: ["node"]), body: "body")
         ])
     ),
-    ("refused", .refused(term: Term(8), requests: [1, 2])),
+    ("refused", .forwardRejected(term: Term(8), requests: [1, 2])),
     ("fetch", .fetch(snapshot: LogIndex(11), file: "1-2-3.segment", offset: 300)),
     (
       "chunk",
       .chunk(snapshot: LogIndex(13), file: "1-2-3.segment", offset: 300, total: 305, bytes: "bytes")
     ),
-    ("gone", .gone(snapshot: LogIndex(16))),
-    ("introduction", .introduction),
-    ("introduced", .introduced(isKnown: true)),
-    ("promises", .promises(promise(1), found: promise(4), yours: promise(7))),
+    ("gone", .snapshotExpired(snapshot: LogIndex(16))),
+    ("introduction", .bootstrapCheck),
+    ("introduced", .bootstrapCheckResponse(isKnown: true)),
+    ("promises", .watermarks(watermark(1), startup: watermark(4), receiver: watermark(7))),
     ("ping", .ping(17)),
     ("pong", .pong(18)),
   ]
 
-  private static func promise(_ start: UInt64) -> Promise {
-    Promise(start: start, position: DiskPosition(term: Term(start + 1), index: LogIndex(start + 2)))
+  private static func watermark(_ start: UInt64) -> DiskWatermark {
+    DiskWatermark(
+      incarnation: start, position: DiskPosition(term: Term(start + 1), index: LogIndex(start + 2)))
   }
 
-  @Test func `frames are what they were`() throws {
+  @Test func `peer frames match their golden files`() throws {
     for (name, frame) in Self.frames {
       try expect(frame.encoded(), "frame-1-\(name).bin")
       let file = Self.fixtures.appending(path: "frame-1-\(name).bin")
@@ -68,20 +69,20 @@ import WAL
     }
   }
 
-  @Test func `a checkpoint's manifest is what it was`() throws {
+  @Test func `the checkpoint manifest matches its golden file`() throws {
     let manifest = CheckpointManifest(
       snapshot: SnapshotMetadata(
         last: EntryID(term: Term(2), index: LogIndex(70)),
         configuration: ClusterConfiguration(
           voters: [NodeID(1), NodeID(2)], learners: [NodeID(3)])),
-      floor: WALPosition(generation: 4, offset: 1024), state: "the key space's own")
+      durableFloor: WALPosition(generation: 4, offset: 1024), state: "the key space's own")
     try expect(manifest.encoded(), "manifest-1.bin")
     let bytes = try Data(contentsOf: Self.fixtures.appending(path: "manifest-1.bin"))
     #expect(try CheckpointManifest(decoding: Bytes(Array(bytes))) == manifest)
     #expect(Array(bytes.prefix(12)) == Array("KEELCHK\n".utf8) + [1, 0, 0, 0])
   }
 
-  @Test func `the mark of what is applied is what it was`() throws {
+  @Test func `the applied mark matches its golden file`() throws {
     let mark = AppliedMark(EntryID(term: Term(2), index: LogIndex(70)))
     try expect(mark.encoded, "applied-1.bin")
     let bytes = try Data(contentsOf: Self.fixtures.appending(path: "applied-1.bin"))
@@ -89,7 +90,7 @@ import WAL
     #expect(Array(bytes.prefix(12)) == Array("KEELAPP\n".utf8) + [1, 0, 0, 0])
   }
 
-  @Test func `the file that names the member is what it was`() throws {
+  @Test func `the member identity file matches its golden file`() throws {
     let cluster = try TestCluster(1)
     let bytes = try cluster.node(cluster.ids[0]).disk["member"]
     try expect(Bytes(bytes), "member-1.bin")

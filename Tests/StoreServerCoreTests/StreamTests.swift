@@ -8,7 +8,7 @@ import WAL
 
 @testable import StoreServerCore
 
-@Suite struct `Streams of clients` {
+@Suite struct `Client streams` {
   private func create(
     _ key: Bytes, _ change: (inout WatchCreateRequest) -> Void = { _ in }
   ) -> WatchRequest {
@@ -19,10 +19,12 @@ import WAL
   }
 
   private func events(_ cluster: TestCluster, _ origin: RequestOrigin) throws -> [Event] {
-    try cluster.answers[origin, default: Answers()].decoded(WatchResponse.self).flatMap(\.events)
+    try cluster.responses[origin, default: CallResponses()].decoded(WatchResponse.self).flatMap(
+      \.events)
   }
 
-  @Test func `a watch at a follower sees what others write, created first`() throws {
+  @Test func `a watch on a follower gets its creation response, then other members' writes`() throws
+  {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
@@ -31,30 +33,30 @@ import WAL
     _ = try cluster.put(leader, "a", "1")
     _ = try cluster.put(leader, "b", "2")
     _ = try cluster.put(leader, "a", "3")
-    let responses = try #require(cluster.answers[origin]).decoded(WatchResponse.self)
+    let responses = try #require(cluster.responses[origin]).decoded(WatchResponse.self)
     #expect(responses.first?.created == true)
     #expect(responses.dropFirst().flatMap(\.events).compactMap(\.kv?.value) == ["1", "3"])
     #expect(responses.last?.header?.memberID == follower.value)
   }
 
-  @Test func `a congested watch is told later what it missed, and a closed one nothing`() throws {
+  @Test func `a congested watch gets its events later, and a closed watch gets none`() throws {
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()
     let slow = cluster.send(id, .watch, create("a"))
-    let gone = cluster.send(id, .watch, create("a"))
+    let closedWatch = cluster.send(id, .watch, create("a"))
     cluster.settle()
-    cluster.step(id, clients: [.congested(slow), .closed(gone)])
+    cluster.step(id, clients: [.congested(slow), .closed(closedWatch)])
     _ = try cluster.put(id, "a", "1")
     #expect(try events(cluster, slow).isEmpty)
-    #expect(try events(cluster, gone).isEmpty)
+    #expect(try events(cluster, closedWatch).isEmpty)
     cluster.step(id, clients: [.writable(slow)])
     cluster.settle()
     #expect(try events(cluster, slow).compactMap(\.kv?.value) == ["1"])
-    #expect(try cluster.figures(id).watchStreams == 1)
+    #expect(try cluster.stats(id).watchStreams == 1)
   }
 
-  @Test func `a stream that closes with much to hear leaves no work behind`() throws {
-    let cluster = try TestCluster(1) { $0.limits.watchBytesPerTurn = 256 }
+  @Test func `a stream that closes with many pending events leaves no backlog`() throws {
+    let cluster = try TestCluster(1) { $0.limits.watchBytesPerStep = 256 }
     let id = try cluster.awaitLeader()
     let origin = cluster.send(id, .watch, create("a") { $0.rangeEnd = "b" })
     cluster.settle()
@@ -74,7 +76,7 @@ import WAL
     #expect(try events(cluster, origin).count < 200)
   }
 
-  @Test func `a lease is renewed through any member and answered with its TTL`() throws {
+  @Test func `a lease can be renewed through any member, which returns its TTL`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
@@ -86,14 +88,15 @@ import WAL
     let stream = cluster.newOrigin()
     for _ in 0..<10 {
       cluster.send(follower, .leaseKeepAlive, LeaseKeepAliveRequest(id: grant.id), on: stream)
-      cluster.pass(.seconds(2))
+      cluster.advance(.seconds(2))
     }
-    let answers = try #require(cluster.answers[stream])
+    let responses = try #require(cluster.responses[stream])
     #expect(
-      try answers.decoded(LeaseKeepAliveResponse.self).map(\.ttl) == Array(repeating: 5, count: 10))
+      try responses.decoded(LeaseKeepAliveResponse.self).map(\.ttl)
+        == Array(repeating: 5, count: 10))
     #expect(try cluster.value(leader, "leased") == "x")
     cluster.step(follower, clients: [.halfClosed(stream, .leaseKeepAlive)])
-    #expect(cluster.answers[stream]?.end == .ok)
+    #expect(cluster.responses[stream]?.end == .ok)
     let left: LeaseTimeToLiveResponse = try cluster.call(
       follower, .leaseTimeToLive, LeaseTimeToLiveRequest(id: grant.id, keys: true))
     #expect((2...3).contains(left.ttl))
@@ -101,18 +104,17 @@ import WAL
     #expect(left.keys == ["leased"])
   }
 
-  @Test func `a keep-alive that is closed before its first message ends, and a watch stays`() throws
-  {
+  @Test func `a half-close before the first message ends a keep-alive but not a watch`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let (keepAlive, watch) = (cluster.newOrigin(), cluster.newOrigin())
     cluster.step(
       leader, clients: [.halfClosed(keepAlive, .leaseKeepAlive), .halfClosed(watch, .watch)])
-    #expect(cluster.answers[keepAlive]?.end == .ok)
-    #expect(cluster.answers[watch]?.end == nil)
+    #expect(cluster.responses[keepAlive]?.end == .ok)
+    #expect(cluster.responses[watch]?.end == nil)
   }
 
-  @Test func `a lease ends after its time and not before, also over a change of leader`() throws {
+  @Test func `a lease expires after its TTL and not before, also across a leader change`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let _: LeaseGrantResponse = try cluster.call(
@@ -120,9 +122,9 @@ import WAL
     _ = try cluster.put(leader, "leased", "x", lease: 77)
     let other = try #require(cluster.ids.first { $0 != leader })
     let watch = cluster.send(other, .watch, create("leased") { $0.prevKv = true })
-    cluster.pass(.seconds(4))
+    cluster.advance(.seconds(4))
     #expect(try events(cluster, watch).isEmpty)
-    cluster.step(leader, .handOver)
+    cluster.step(leader, .transferLeadership)
     cluster.settle()
     #expect(cluster.leader != leader)
     for id in cluster.ids {
@@ -130,23 +132,23 @@ import WAL
         id, .leaseTimeToLive, LeaseTimeToLiveRequest(id: 77))
       #expect((4...5).contains(left.ttl))
     }
-    cluster.pass(.milliseconds(900))
+    cluster.advance(.milliseconds(900))
     #expect(try events(cluster, watch).isEmpty)
     // The new leader counts from the last batch that was applied, which was the put.
-    cluster.pass(.seconds(5))
+    cluster.advance(.seconds(5))
     let ended = try events(cluster, watch)
     #expect(ended.map(\.type) == [.delete])
     #expect(ended.first?.prevKv?.value == "x")
     #expect(try cluster.value(leader, "leased") == nil)
   }
 
-  @Test func `an unknown lease is renewed to nothing, and a short TTL is raised`() throws {
+  @Test func `renewing an unknown lease returns a zero TTL, and a short TTL is raised`() throws {
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()
     let stream = cluster.send(id, .leaseKeepAlive, LeaseKeepAliveRequest(id: 4711))
     cluster.settle()
-    let answers = try #require(cluster.answers[stream]).decoded(LeaseKeepAliveResponse.self)
-    #expect(answers.map(\.ttl) == [0])
+    let responses = try #require(cluster.responses[stream]).decoded(LeaseKeepAliveResponse.self)
+    #expect(responses.map(\.ttl) == [0])
     let grant: LeaseGrantResponse = try cluster.call(
       id, .leaseGrant, LeaseGrantRequest(ttl: -5, id: 1))
     #expect(grant.ttl == 2)
@@ -154,46 +156,45 @@ import WAL
 }
 
 @Suite struct `Limits of the store` {
-  @Test func `over its quota the store refuses puts, raises NOSPACE and lets deletes pass`() throws
-  {
+  @Test func `over its quota the store rejects puts, raises NOSPACE and allows deletes`() throws {
     let cluster = try TestCluster(3) { configuration in
       configuration.limits.quotaBytes = 300 << 10
       configuration.keySpace = KeySpaceConfiguration(segmentBytes: 32 << 10)
     }
     let leader = try cluster.awaitLeader()
-    var refused: EtcdStatus?
-    for number in 0..<1000 where refused == nil {
+    var rejection: EtcdStatus?
+    for number in 0..<1000 where rejection == nil {
       do {
         _ = try cluster.put(
           leader, Bytes("k\(number % 10)"), Bytes([UInt8](repeating: 1, count: 2000)))
       } catch let error as EtcdStatus {
-        refused = error
+        rejection = error
       }
     }
-    #expect(refused == .noSpace)
-    // No tick has passed: whoever was refused finds the alarm, at any member.
+    #expect(rejection == .noSpace)
+    // No tick has passed, but the rejected client must see the alarm on every member.
     var get = AlarmRequest()
     get.action = .get
     let raised: AlarmResponse = try cluster.call(cluster.ids[0], .alarm, get)
     #expect(raised.alarms == [AlarmMember(memberID: leader.value, alarm: .nospace)])
     #expect(throws: EtcdStatus.noSpace) { _ = try cluster.put(leader, "other", "x") }
-    // Deleting and compacting make room; then the leader clears the alarm.
+    // Deleting and compacting free space, and then the leader clears the alarm.
     var delete = DeleteRangeRequest()
     delete.key = "k"
     delete.rangeEnd = "l"
     let deleted: DeleteRangeResponse = try cluster.call(leader, .deleteRange, delete)
     #expect(deleted.deleted == 10)
     var compact = CompactionRequest()
-    compact.revision = try cluster.figures(leader).revision
+    compact.revision = try cluster.stats(leader).revision
     let _: CompactionResponse = try cluster.call(leader, .compact, compact)
     cluster.settle()
-    cluster.pass(.milliseconds(200))
+    cluster.advance(.milliseconds(200))
     _ = try cluster.put(leader, "other", "x")
     #expect(try cluster.value(leader, "other") == "x")
   }
 }
 
-@Suite struct `Certificate roles at the start` {
+@Suite struct `Initial certificate roles` {
   private let document: Bytes = """
     {"roles":[{"name":"node","permissions":[
     {"key":"/nodes/{cn}/","prefix":true,"access":"readwrite"}]}]}
@@ -201,14 +202,14 @@ import WAL
   private let root = ClientIdentity(commonName: "admin", organizations: ["root"])
   private let node = ClientIdentity(commonName: "n1", organizations: ["node"])
 
-  @Test func `nobody is served before the roles are in force`() throws {
+  @Test func `no request is served before the roles are applied`() throws {
     let cluster = try TestCluster(3) { $0.certificateRoles = document }
     #expect(throws: EtcdStatus.noLeader) {
       let _: RangeResponse = try cluster.call(
         cluster.ids[0], .range, RangeRequest(key: "a", serializable: true))
     }
     _ = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     #expect(throws: EtcdStatus.permissionDenied) { _ = try cluster.put(cluster.ids[0], "a", "1") }
     for id in cluster.ids {
       let _: PutResponse = try cluster.call(
@@ -224,7 +225,7 @@ import WAL
     #expect(roles.revision == 1)
   }
 
-  @Test func `any member that was given them brings them in`() throws {
+  @Test func `any member that is configured with the roles proposes them`() throws {
     for position in 0..<3 {
       let cluster = try TestCluster(3) { configuration in
         if configuration.id == NodeID(0x1001 + UInt64(position)) {
@@ -232,7 +233,7 @@ import WAL
         }
       }
       _ = try cluster.awaitLeader()
-      cluster.pass(.seconds(5))
+      cluster.advance(.seconds(5))
       for id in cluster.ids {
         #expect(throws: EtcdStatus.permissionDenied) { _ = try cluster.put(id, "a", "1") }
         let _: PutResponse = try cluster.call(

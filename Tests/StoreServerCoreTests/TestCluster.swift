@@ -8,22 +8,22 @@ import WAL
 
 @testable import StoreServerCore
 
-/// One member with its disk, driven as the server drives it. The disk answers in later turns.
+/// One member with its disk, driven as the server drives it. Disk writes complete in later steps.
 final class TestNode {
   var configuration: MemberConfiguration
   var disk = CrashDisk()
   var member: StoreMember?
-  /// Outlives the process, but not the machine's power.
+  /// The applied mark, which survives the process but not a power loss.
   var mark: AppliedMark?
   /// Submissions that the disk has not run yet.
   var submissions: [(operations: [DiskOperation], token: DiskToken)] = []
   var stopped: StopReason?
   var reports: [MemberReport] = []
-  /// Effects that wrote to the disk, for tests of idleness.
+  /// The number of disk effects, for tests that the member is idle.
   var diskWrites = 0
-  /// When it last asked to be woken.
+  /// The last wake-up time that the member requested.
   var wake: Instant?
-  /// The disk runs nothing.
+  /// Whether the disk completes no submissions.
   var isDiskStalled = false
 
   init(_ configuration: MemberConfiguration) {
@@ -31,8 +31,8 @@ final class TestNode {
   }
 }
 
-/// A reply as a client sees it.
-struct Answers {
+/// The responses to a call, as a client sees them.
+struct CallResponses {
   var messages: [Bytes] = []
   var end: EtcdStatus?
 
@@ -41,19 +41,19 @@ struct Answers {
   }
 }
 
-/// Members under one clock and one network, which loses nothing but what a test cuts.
+/// Members with a shared clock and a network that loses frames only if a test partitions it.
 final class TestCluster {
   var nodes: [NodeID: TestNode] = [:]
   var ids: [NodeID]
-  var answers: [RequestOrigin: Answers] = [:]
+  var responses: [RequestOrigin: CallResponses] = [:]
   var passwordJobs: [PasswordJob] = []
   var instant = Instant(nanoseconds: 0)
-  /// Frames between these members are lost.
-  var cut: Set<NodeID> = []
-  /// Every effect in its order, to compare runs.
+  /// The members whose frames are lost.
+  var partitioned: Set<NodeID> = []
+  /// A checksum of all effects in order, for comparing runs.
   var trace = CRC32C()
-  /// Sees every effect, with the member that wants it.
-  var watchEffect: ((NodeID, MemberEffect) -> Void)?
+  /// Called for every effect, with the member that emitted it.
+  var onEffect: ((NodeID, MemberEffect) -> Void)?
   private var frames: [(from: NodeID, to: NodeID, bytes: Bytes)] = []
   private var nextStream: UInt32 = 1
   private let seed: UInt64
@@ -75,7 +75,7 @@ final class TestCluster {
         wal: WriteAheadLog.Configuration(segmentBytes: 1 << 18, batchBytesMax: 1 << 16))
       configuration.limits.batchBytesMax = 1 << 16
       configuration.limits.requestBytesMax = 1 << 17
-      configuration.tokenSecretOffer = Bytes("secret of \(id)")
+      configuration.proposedTokenSecret = Bytes("secret of \(id)")
       change(&configuration)
       nodes[id] = TestNode(configuration)
     }
@@ -102,7 +102,7 @@ final class TestCluster {
       mark: node.mark)
   }
 
-  /// The process ends, and with it what it asked the disk for and had no answer to.
+  /// Kills the member's process, which drops its pending disk submissions.
   func kill(_ id: NodeID) throws {
     let node = try node(id)
     node.member = nil
@@ -111,7 +111,7 @@ final class TestCluster {
     for other in ids where other != id { step(other, .disconnected(id)) }
   }
 
-  /// The machine goes, too: what was not synced may be lost.
+  /// Kills the member with a power loss, so unsynced data may be lost.
   func kill(_ id: NodeID, losingPower random: inout PRNG) throws {
     try kill(id)
     let node = try node(id)
@@ -128,7 +128,7 @@ final class TestCluster {
     var effects: [MemberEffect] = []
     node.member?.step(events, at: time, into: &effects)
     for effect in effects {
-      watchEffect?(id, effect)
+      onEffect?(id, effect)
       perform(effect, of: id, node)
     }
   }
@@ -140,25 +140,25 @@ final class TestCluster {
       node.submissions.append((operations, token))
       for operation in operations {
         if case .write(let file, let offset, let bytes) = operation {
-          note(id.value, offset, bytes)
-          note(id.value, 0, Bytes(file.text))
+          addToTrace(id.value, offset, bytes)
+          addToTrace(id.value, 0, Bytes(file.text))
         }
       }
     case .send(let frame, let peer):
       let bytes = Bytes(joining: frame)
-      note(id.value, peer.value, bytes)
-      if !cut.contains(id), !cut.contains(peer) { frames.append((id, peer, bytes)) }
+      addToTrace(id.value, peer.value, bytes)
+      if !partitioned.contains(id), !partitioned.contains(peer) { frames.append((id, peer, bytes)) }
     case .mark(let mark): node.mark = mark
-    case .reply(let batch): take(batch)
+    case .reply(let batch): recordReplies(batch)
     case .password(let job): passwordJobs.append(job)
-    case .peers(let peers): node.configuration.roster = peers.roster
+    case .peers(let peers): node.configuration.memberList = peers.memberList
     case .wake(let due): node.wake = due
     case .report(let report): node.reports.append(report)
     case .stop(let reason): node.stopped = reason
     }
   }
 
-  private func note(_ first: UInt64, _ second: UInt64, _ bytes: Bytes) {
+  private func addToTrace(_ first: UInt64, _ second: UInt64, _ bytes: Bytes) {
     var buffer = ByteBuffer()
     buffer.write(littleEndian: first)
     buffer.write(littleEndian: second)
@@ -166,32 +166,32 @@ final class TestCluster {
     trace.update(bytes)
   }
 
-  private func take(_ batch: ReplyBatch) {
+  private func recordReplies(_ batch: ReplyBatch) {
     let buffer = batch.buffer.bytes
     for item in batch.items {
       switch item {
       case .message(let origin, let range):
-        answers[origin, default: Answers()].messages.append(buffer[range])
-      case .answer(let origin, let range):
-        answers[origin, default: Answers()].messages.append(buffer[range])
-        answers[origin]?.end = .ok
-      case .longAnswer(let origin, _): answers[origin] = Answers(messages: [Bytes()])
+        responses[origin, default: CallResponses()].messages.append(buffer[range])
+      case .response(let origin, let range):
+        responses[origin, default: CallResponses()].messages.append(buffer[range])
+        responses[origin]?.end = .ok
+      case .longResponse(let origin, _): responses[origin] = CallResponses(messages: [Bytes()])
       case .part(let origin, let range):
-        let parts = (answers[origin]?.messages ?? []) + [buffer[range]]
-        answers[origin]?.messages = [Bytes(joining: parts)]
+        let parts = (responses[origin]?.messages ?? []) + [buffer[range]]
+        responses[origin]?.messages = [Bytes(joining: parts)]
       case .end(let origin, let status):
-        answers[origin, default: Answers()].end = status
+        responses[origin, default: CallResponses()].end = status
       }
     }
   }
 
-  /// Delivers all that is on its way, until nothing is or for so many rounds.
+  /// Delivers frames and disk completions until none is pending, or for at most `rounds` rounds.
   func settle(rounds: Int = .max) {
     var isBusy = true
-    var left = rounds
-    while isBusy, left > 0 {
+    var remaining = rounds
+    while isBusy, remaining > 0 {
       isBusy = false
-      left -= 1
+      remaining -= 1
       let sent = frames
       frames = []
       for frame in sent {
@@ -218,8 +218,8 @@ final class TestCluster {
     }
   }
 
-  /// Lets time pass, in ticks of 100 ms.
-  func pass(_ duration: Duration, settling rounds: Int = .max) {
+  /// Advances the time in ticks of 100 ms.
+  func advance(_ duration: Duration, settling rounds: Int = .max) {
     for _ in 0..<duration.milliseconds / 100 {
       instant = instant + .milliseconds(100)
       for id in ids { step(id, .tick) }
@@ -227,13 +227,13 @@ final class TestCluster {
     }
   }
 
-  /// Lets time pass until the condition holds; an issue where it does not within 20 s.
-  func pass(until condition: () -> Bool, _ what: Comment, settling rounds: Int = .max) {
+  /// Advances the time until the condition holds. Records an issue if it does not within 20 s.
+  func advance(until condition: () -> Bool, _ expectation: Comment, settling rounds: Int = .max) {
     for _ in 0..<200 {
       if condition() { return }
-      pass(.milliseconds(100), settling: rounds)
+      advance(.milliseconds(100), settling: rounds)
     }
-    Issue.record("not within 20 s: \(what)")
+    Issue.record("not within 20 s: \(expectation)")
   }
 
   func isReceivingSnapshot(_ id: NodeID) -> Bool {
@@ -249,18 +249,18 @@ final class TestCluster {
   }
 
   var leader: NodeID? {
-    ids.first { nodes[$0]?.member?.figures.role == .leader }
+    ids.first { nodes[$0]?.member?.stats.role == .leader }
   }
 
   func awaitLeader() throws -> NodeID {
-    pass(until: { leader != nil }, "a leader")
+    advance(until: { leader != nil }, "a leader")
     settle()
     return try #require(leader)
   }
 
-  func figures(_ id: NodeID) throws -> MemberStats {
-    let figures = nodes[id]?.member?.figures
-    return try #require(figures)
+  func stats(_ id: NodeID) throws -> MemberStats {
+    let stats = nodes[id]?.member?.stats
+    return try #require(stats)
   }
 
   // MARK: - Clients
@@ -280,16 +280,16 @@ final class TestCluster {
     return origin
   }
 
-  /// A call and its answer, delivered without a tick.
+  /// Sends a call and returns its response, without a tick.
   func call<Response: ProtobufMessage>(
     _ id: NodeID, _ method: Method, _ message: some ProtobufMessage,
     as identity: ClientIdentity? = nil, returning type: Response.Type = Response.self
   ) throws -> Response {
     let origin = send(id, method, message, as: identity)
     settle()
-    let answer = try #require(answers[origin], "\(method) has no answer")
-    if let end = answer.end, end != .ok { throw end }
-    return try Response(decoding: try #require(answer.messages.first))
+    let response = try #require(responses[origin], "\(method) has no answer")
+    if let end = response.end, end != .ok { throw end }
+    return try Response(decoding: try #require(response.messages.first))
   }
 
   func put(_ id: NodeID, _ key: Bytes, _ value: Bytes, lease: Int64 = 0) throws -> PutResponse {

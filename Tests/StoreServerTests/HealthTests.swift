@@ -5,15 +5,17 @@ import StoreServerCore
 import Testing
 
 @Suite struct `Health` {
-  private static let fine = HealthFindings(alarms: [], hasLeader: true, isLearner: false)
+  private static let healthy = HealthCheckInputs(alarms: [], hasLeader: true, isLearner: false)
 
-  private static func ask(_ target: String, _ findings: HealthFindings = fine) -> PlainResponse? {
+  private static func respond(_ target: String, _ inputs: HealthCheckInputs = healthy)
+    -> PlainResponse?
+  {
     let parts = target.split(separator: "?", maxSplits: 1).map(String.init)
     let request = HealthRequest(path: parts[0], query: parts.count > 1 ? parts[1] : "")
-    return request?.answer(findings)
+    return request?.response(inputs)
   }
 
-  // Bodies as etcd 3.6.13 gave them.
+  // The response bodies of etcd 3.6.13.
   @Test(arguments: [
     ("/health", "{\"health\":\"true\",\"reason\":\"\"}"),
     ("/livez", "ok\n"),
@@ -25,43 +27,43 @@ import Testing
       "[+]serializable_read ok\n[+]linearizable_read ok\nok\n"
     ),
   ])
-  func `a healthy member answers as etcd does`(target: String, body: String) {
-    #expect(Self.ask(target)?.status == 200)
-    #expect(Self.ask(target)?.body == body)
+  func `a healthy member responds as etcd does`(target: String, body: String) {
+    #expect(Self.respond(target)?.status == 200)
+    #expect(Self.respond(target)?.body == body)
   }
 
   @Test(arguments: ["/", "/healthz", "/readyz/nothing", "/livez/linearizable_read", "/health/x"])
-  func `other paths are none of it`(target: String) {
-    #expect(Self.ask(target) == nil)
+  func `other paths are not health endpoints`(target: String) {
+    #expect(Self.respond(target) == nil)
   }
 
   @Test func `an alarm makes health false unless it is excluded`() {
-    var findings = Self.fine
-    findings.alarms = [.nospace]
-    let answer = Self.ask("/health", findings)
-    #expect(answer?.status == 503)
-    #expect(answer?.body == "{\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}\n")
-    #expect(Self.ask("/health?exclude=NOSPACE", findings)?.status == 200)
-    #expect(Self.ask("/readyz", findings)?.status == 200)
-    findings.alarms = [.corrupt]
+    var inputs = Self.healthy
+    inputs.alarms = [.nospace]
+    let response = Self.respond("/health", inputs)
+    #expect(response?.status == 503)
+    #expect(response?.body == "{\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}\n")
+    #expect(Self.respond("/health?exclude=NOSPACE", inputs)?.status == 200)
+    #expect(Self.respond("/readyz", inputs)?.status == 200)
+    inputs.alarms = [.corrupt]
     #expect(
-      Self.ask("/readyz/data_corruption", findings)?.body
+      Self.respond("/readyz/data_corruption", inputs)?.body
         == "[-]data_corruption failed: alarm activated: CORRUPT\n\n")
   }
 
-  @Test func `no leader fails what needs one`() {
-    var findings = Self.fine
-    findings.hasLeader = false
-    findings.linearizable = .noLeader
+  @Test func `without a leader, the checks that need one fail`() {
+    var inputs = Self.healthy
+    inputs.hasLeader = false
+    inputs.linearizable = .noLeader
     #expect(
-      Self.ask("/health", findings)?.body
+      Self.respond("/health", inputs)?.body
         == "{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n")
-    #expect(Self.ask("/health?serializable=true", findings)?.status == 200)
-    #expect(Self.ask("/livez", findings)?.status == 200)
-    #expect(Self.ask("/readyz", findings)?.status == 503)
+    #expect(Self.respond("/health?serializable=true", inputs)?.status == 200)
+    #expect(Self.respond("/livez", inputs)?.status == 200)
+    #expect(Self.respond("/readyz", inputs)?.status == 503)
   }
 
-  @Test func `each question asks for the reads that it needs`() {
+  @Test func `each health request performs the reads that it needs`() {
     #expect(HealthRequest(path: "/health", query: "")?.reads == [.linearizable])
     #expect(HealthRequest(path: "/health", query: "serializable=true")?.reads == [.serializable])
     #expect(HealthRequest(path: "/livez", query: "")?.reads == [.serializable])
@@ -70,15 +72,15 @@ import Testing
   }
 }
 
-@Suite struct `Paths of calls` {
+@Suite struct `gRPC method routing` {
   private let table = MethodTable()
 
-  @Test func `etcd's paths lead to the core`() {
+  @Test func `etcd's paths are routed to the core`() {
     #expect(table["/etcdserverpb.KV/Txn"] == .core(.transaction))
     #expect(table["/grpc.health.v1.Health/Check"] == .healthCheck)
   }
 
-  // grpc-go's texts: status 12 and what it lacks.
+  // The error messages of grpc-go for status 12 (Unimplemented).
   @Test(arguments: [
     ("/etcdserverpb.KV/Append", "unknown method Append for service etcdserverpb.KV"),
     ("/a.B/C", "unknown service a.B"),

@@ -7,18 +7,18 @@ import StoreServerCore
 import Synchronization
 import Testing
 
-@Suite struct `Members that talk` {
-  /// One member's end, and what it was told.
-  private final class End: PeerTransportDelegate {
+@Suite struct `The peer transport` {
+  /// One member's transport, and the events that it received.
+  private final class TestPeer: PeerTransportDelegate {
     let loop: EventLoop
     let lines = Lines()
     private(set) var events: [String] = []
     private(set) var frames: [Bytes] = []
     private var transport: PeerTransport?
-    /// It is sent as soon as a peer is connected.
+    /// A frame to send as soon as a peer is connected.
     var greeting: Bytes?
-    /// It is sent to whoever has sent a frame, under the server's condition for sending.
-    var answer: Bytes?
+    /// A frame to send to each peer that has sent one, if the transport accepts frames for it.
+    var response: Bytes?
 
     init(
       _ name: String, of cluster: Cluster, loop: EventLoop, token: String = "t",
@@ -27,15 +27,16 @@ import Testing
       self.loop = loop
       let configuration = try cluster.configuration(name, token: token)
       let lines = lines
-      let made = try PeerTransport(
+      let newTransport = try PeerTransport(
         configuration: configuration, loop: loop,
         logger: Logger("peers", minimum: .info) { lines.append($0) },
         workers: try WorkerPool(threads: 1), delegate: self)
       for url in configuration.listenPeerURLs where listens {
-        try made.accept(from: .listen(on: SocketAddress(.loopbackV4, port: url.port)), at: url)
+        try newTransport.accept(
+          from: .listen(on: SocketAddress(.loopbackV4, port: url.port)), at: url)
       }
-      made.dialAll()
-      transport = made
+      newTransport.dialAll()
+      transport = newTransport
     }
 
     func send(_ frame: Bytes, to peer: NodeID) {
@@ -49,14 +50,14 @@ import Testing
 
     func peerConnected(_ peer: NodeID) {
       events.append("connected \(peer)")
-      if let greeting { loop.atTurnEnd { [self] in send(greeting, to: peer) } }
+      if let greeting { loop.atIterationEnd { [self] in send(greeting, to: peer) } }
     }
 
     func peerDisconnected(_ peer: NodeID) { events.append("disconnected \(peer)") }
 
     func peerReceived(_ frame: Bytes, from peer: NodeID) {
       frames.append(frame)
-      if let answer, transport?.takesFrames(for: peer) == true { send(answer, to: peer) }
+      if let response, transport?.acceptsFrames(for: peer) == true { send(response, to: peer) }
     }
   }
 
@@ -76,7 +77,7 @@ import Testing
     var tls: [String] = []
 
     init() throws {
-      // Below the range that outgoing connections take; one at random is hardly ever taken.
+      // These ports are below the ephemeral range, so a random one is rarely in use.
       let first = UInt16.random(in: 20_000..<32_000)
       ports = [first, first + 1]
     }
@@ -98,18 +99,18 @@ import Testing
   }
 
   private static func wait(
-    _ loop: EventLoop, _ what: Comment, _ condition: () -> Bool
+    _ loop: EventLoop, _ expectation: Comment, _ condition: () -> Bool
   ) {
     let isTrue = loop.run(atMost: .seconds(10), until: condition)
-    #expect(isTrue, what)
+    #expect(isTrue, expectation)
   }
 
-  @Test func `exchange frames in order, and notice the other's end and return`() throws {
+  @Test func `peers exchange frames in order, and detect a disconnect and a reconnect`() throws {
     let cluster = try Cluster()
     let loop = try EventLoop()
     let (idA, idB) = (try cluster.id("a"), try cluster.id("b"))
-    let first = try End("a", of: cluster, loop: loop)
-    let second = try End("b", of: cluster, loop: loop)
+    let first = try TestPeer("a", of: cluster, loop: loop)
+    let second = try TestPeer("b", of: cluster, loop: loop)
     Self.wait(loop, "both connect") { !first.events.isEmpty && !second.events.isEmpty }
     #expect(first.events == ["connected \(idB)"])
     let large = Bytes([UInt8](repeating: 7, count: 3 << 20))
@@ -124,7 +125,7 @@ import Testing
     Self.wait(loop, "the end is noticed") { first.events.count == 2 }
     #expect(first.events.last == "disconnected \(idB)")
     first.send("lost", to: idB)
-    let third = try End("b", of: cluster, loop: loop)
+    let third = try TestPeer("b", of: cluster, loop: loop)
     Self.wait(loop, "the return is noticed") { first.events.count == 3 }
     first.send("again", to: idB)
     Self.wait(loop, "the frame arrives") { !third.frames.isEmpty }
@@ -133,16 +134,16 @@ import Testing
     third.close()
   }
 
-  @Test func `keep an answer until their own connection stands, and send it behind their greeting`()
+  @Test func `a response is buffered until the connection is up, and sent after the greeting`()
     throws
   {
     let cluster = try Cluster()
     let (loop, lateLoop) = (try EventLoop(), try EventLoop())
-    // These two are the halves of one member, whose port answers only once the late loop runs.
-    let listening = try End("b", of: cluster, loop: lateLoop)
-    let first = try End("a", of: cluster, loop: loop)
-    let dialling = try End("b", of: cluster, loop: loop, listens: false)
-    (dialling.greeting, first.answer, first.greeting) = ("candidate", "vote", "promise")
+    // These two transports form one member, whose port responds only once the late loop runs.
+    let listening = try TestPeer("b", of: cluster, loop: lateLoop)
+    let first = try TestPeer("a", of: cluster, loop: loop)
+    let dialling = try TestPeer("b", of: cluster, loop: loop, listens: false)
+    (dialling.greeting, first.response, first.greeting) = ("candidate", "vote", "promise")
     Self.wait(loop, "a is asked") { first.frames == ["candidate"] }
     #expect(first.events.isEmpty)
     let turns = loop.scheduleRepeating(every: .milliseconds(1)) {
@@ -154,26 +155,26 @@ import Testing
     for end in [first, dialling, listening] { end.close() }
   }
 
-  @Test func `refuse a member of another cluster and say so on both sides`() throws {
+  @Test func `a member of another cluster is rejected, and both sides log it`() throws {
     let cluster = try Cluster()
     let loop = try EventLoop()
-    let first = try End("a", of: cluster, loop: loop)
-    let stranger = try End("b", of: cluster, loop: loop, token: "other")
+    let first = try TestPeer("a", of: cluster, loop: loop)
+    let foreignMember = try TestPeer("b", of: cluster, loop: loop, token: "other")
     Self.wait(loop, "both complain") {
       first.lines.contains("rejected a peer connection: the peer belongs to another cluster")
-        && stranger.lines.contains("the peer belongs to another cluster")
+        && foreignMember.lines.contains("the peer belongs to another cluster")
     }
-    #expect(first.events.isEmpty && stranger.events.isEmpty)
+    #expect(first.events.isEmpty && foreignMember.events.isEmpty)
     #expect(first.frames.isEmpty)
     first.close()
-    stranger.close()
+    foreignMember.close()
   }
 
-  @Test func `survive received invalid data on the peer port`() throws {
+  @Test func `the transport survives invalid data on the peer port`() throws {
     let cluster = try Cluster()
     let loop = try EventLoop()
-    let first = try End("a", of: cluster, loop: loop)
-    let second = try End("b", of: cluster, loop: loop)
+    let first = try TestPeer("a", of: cluster, loop: loop)
+    let second = try TestPeer("b", of: cluster, loop: loop)
     Self.wait(loop, "both connect") { !first.events.isEmpty && !second.events.isEmpty }
     var random = PRNG(seed: 5)
     let address = SocketAddress(.loopbackV4, port: cluster.ports[0])
@@ -212,20 +213,20 @@ import Testing
     func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {}
   }
 
-  @Test func `verify each other where TLS is on`() throws {
-    let folder = "/tmp/keelson-test-\(String(Machine.randomWord(), radix: 16))"
-    try Files.makeFolder(folder)
-    defer { do { try Files.removeTree(folder) } catch { Issue.record(error) } }
+  @Test func `peers verify each other if TLS is enabled`() throws {
+    let directory = "/tmp/keelson-test-\(String(Machine.randomWord(), radix: 16))"
+    try Files.makeDirectory(directory)
+    defer { do { try Files.removeTree(directory) } catch { Issue.record(error) } }
     func issue(_ name: String) throws -> [String] {
       let now = Machine.wallTime()
-      let authority = try CertificateAuthority.make(
+      let ca = try CertificateAuthority.create(
         commonName: "\(name)-ca", now: now, validity: .seconds(3600))
-      let leaf = try authority.issue(
+      let leaf = try ca.issue(
         CertificateProfile(
           commonName: name, usage: .both, addresses: ["127.0.0.1"], now: now,
           validity: .seconds(3600)))
-      let files = ["ca", "crt", "key"].map { "\(folder)/\(name).\($0)" }
-      try Files.replace(files[0], with: authority.certificate.pem())
+      let files = ["ca", "crt", "key"].map { "\(directory)/\(name).\($0)" }
+      try Files.replace(files[0], with: ca.certificate.pem())
       try Files.replace(files[1], with: leaf.certificate.pem())
       try Files.replace(files[2], with: leaf.key.pem())
       return [
@@ -236,18 +237,18 @@ import Testing
     var trusted = try Cluster()
     trusted.scheme = "https"
     trusted.tls = try issue("good")
-    var stranger = trusted
-    stranger.tls = try issue("bad")
+    var foreignMember = trusted
+    foreignMember.tls = try issue("bad")
 
     let loop = try EventLoop()
-    let first = try End("a", of: trusted, loop: loop)
-    let intruder = try End("b", of: stranger, loop: loop)
+    let first = try TestPeer("a", of: trusted, loop: loop)
+    let intruder = try TestPeer("b", of: foreignMember, loop: loop)
     Self.wait(loop, "the other authority is refused") {
       first.lines.contains("failed to establish TLS on the peer port")
     }
     #expect(first.events.isEmpty && intruder.events.isEmpty)
     intruder.close()
-    let second = try End("b", of: trusted, loop: loop)
+    let second = try TestPeer("b", of: trusted, loop: loop)
     Self.wait(loop, "members of one authority connect") {
       !first.events.isEmpty && !second.events.isEmpty
     }

@@ -1,37 +1,38 @@
 import Foundation
 
-/// What a rule found: where, and what to do about it.
+/// A rule violation: its location, and how to fix it.
 struct Violation: Equatable, CustomStringConvertible {
   let path: String
-  /// 1-based; zero where the whole file is meant.
+  /// The 1-based line, or zero for the entire file.
   let line: Int
   let rule: String
 
   var description: String { "\(path):\(line): \(rule)" }
 }
 
-/// The rules that neither the compiler, the manifest nor the formatter checks. Each takes files as
-/// values, so that each is tried on a planted sin in `RulesTests`.
+/// The rules that the compiler, the manifest and the formatter do not check. Each takes files as
+/// values, so that `RulesTests` can test it with a deliberate violation.
 enum Rules {
   static let fileLinesMax = 700
   static let functionLinesMax = 70
-  /// Of comments; the formatter sees to code.
+  /// The line limit for comments. The formatter enforces it for code.
   static let columnsMax = 100
 
-  /// Functions over the limit that stand for now: the list may only get shorter.
+  /// The functions that are exempt from the limit. This list may only get shorter.
   static let longFunctions: Set<String> = []
 
-  static let foreignModules: Set<String> = [
+  static let systemModules: Set<String> = [
     "Foundation", "FoundationEssentials", "Glibc", "Dispatch", "Synchronization", "Testing",
   ]
 
-  /// Imports against the table: nothing that the row lacks, and in pure targets nothing foreign.
+  /// Checks imports against the table: each must be in the target's row, and pure targets may not
+  /// import system modules.
   static func imports(_ file: SourceFile, table: [TargetRow]) -> [Violation] {
     guard let name = file.target, let row = table.first(where: { $0.name == name }) else {
       return []
     }
     return imported(file).compactMap { line, module in
-      if foreignModules.contains(module) {
+      if systemModules.contains(module) {
         // Pure code shares state between threads only through these caches.
         let caches = ["Guarded", "Memo"].map { "Sources/Base/Base/Memory/\($0).swift" }
         if caches.contains(file.path), module == "Synchronization" { return nil }
@@ -47,8 +48,8 @@ enum Rules {
     }
   }
 
-  /// A row that names an import which no file of the target makes.
-  static func needlessImports(_ files: [SourceFile], table: [TargetRow]) -> [Violation] {
+  /// Finds imports that a row lists but no file of the target uses.
+  static func unusedImports(_ files: [SourceFile], table: [TargetRow]) -> [Violation] {
     table.flatMap { row -> [Violation] in
       let own = files.filter { $0.target == row.name }
       if own.isEmpty { return [] }
@@ -62,18 +63,18 @@ enum Rules {
   static func imported(_ file: SourceFile) -> [(line: Int, module: String)] {
     file.code.enumerated().compactMap { number, line in
       guard line.includes("import ") else { return nil }
-      let words = line.split(separator: " ")
-      guard let keyword = words.firstIndex(of: "import"), keyword <= 2, words.count > keyword + 1
+      let tokens = line.split(separator: " ")
+      guard let keyword = tokens.firstIndex(of: "import"), keyword <= 2, tokens.count > keyword + 1
       else { return nil }
       let kinds: Set<Substring> = ["struct", "class", "enum", "protocol", "func", "var", "let"]
-      let position = kinds.contains(words[keyword + 1]) ? keyword + 2 : keyword + 1
-      guard position < words.count, let module = words[position].split(separator: ".").first
+      let position = kinds.contains(tokens[keyword + 1]) ? keyword + 2 : keyword + 1
+      guard position < tokens.count, let module = tokens[position].split(separator: ".").first
       else { return nil }
       return (number + 1, String(module))
     }
   }
 
-  /// Calls that have a better substitute, with its name.
+  /// Finds calls that have a better substitute, and names it.
   static func bannedCalls(_ file: SourceFile, table: [TargetRow]) -> [Violation] {
     if file.isTest || file.isGenerated { return [] }
     let target = file.target ?? ""
@@ -88,7 +89,8 @@ enum Rules {
         (".randomElement(", "PRNG, seeded"), (".shuffled(", "PRNG, seeded"),
         ("print(", "pure targets report by effects"), ("Task {", "pure targets start nothing"),
       ]
-      // That seed is what this container wants against collisions, and it shows in no order.
+      // This container needs a random seed against collisions, and the seed affects no iteration
+      // order.
       if file.path != "Sources/Base/Base/Containers/IntegerMap.swift" {
         banned.append((".hashValue", "hashing is seeded per process"))
       }
@@ -120,35 +122,37 @@ enum Rules {
     }
   }
 
-  /// Whether the text is more than the end of a longer name, as `print(` is in `fingerprint(`.
+  /// Whether the text occurs other than as the end of a longer name, like `print(` in
+  /// `fingerprint(`.
   private static func isCall(_ text: String, in line: String) -> Bool {
     text.first?.isLetter == false
       || line.components(separatedBy: text).dropLast().contains { $0.last?.isLetter != true }
   }
 
-  /// Where memory safety and concurrency checks may be set aside, and that a reason stands beside.
+  /// Checks that memory safety and concurrency checks are bypassed only in allowed paths, and with
+  /// a stated reason.
   static func unsafety(_ file: SourceFile) -> [Violation] {
     if file.isTest { return [] }
-    let unsafePlaces = [
+    let unsafePaths = [
       "Sources/Base/Linux/", "Sources/Protocols/Cryptography/", "Sources/Base/Base/Bytes/",
       "Sources/Base/Base/Memory/", "Sources/Runtime/EventLoop/",
     ]
-    let uncheckedPlaces = [
+    let uncheckedPaths = [
       "Sources/Runtime/EventLoop/", "Sources/Protocols/Cryptography/", "Sources/Base/Base/Memory/",
     ]
     var found: [Violation] = []
     var usesUnsafe = false
     for (number, line) in file.code.enumerated()
     where line.includes("unsafe") || line.includes("@unchecked") {
-      let words = line.split { !$0.isLetter && !$0.isNumber && $0 != "_" && $0 != "@" }
-      if words.contains("unsafe") {
+      let tokens = line.split { !$0.isLetter && !$0.isNumber && $0 != "_" && $0 != "@" }
+      if tokens.contains("unsafe") {
         usesUnsafe = true
-        if !unsafePlaces.contains(where: file.path.hasPrefix) {
+        if !unsafePaths.contains(where: file.path.hasPrefix) {
           found.append(Violation(path: file.path, line: number + 1, rule: "unsafe is not for here"))
         }
       }
       if line.contains("@unchecked Sendable")
-        && !uncheckedPlaces.contains(where: file.path.hasPrefix)
+        && !uncheckedPaths.contains(where: file.path.hasPrefix)
       {
         found.append(
           Violation(path: file.path, line: number + 1, rule: "@unchecked Sendable is not for here"))
@@ -188,17 +192,17 @@ enum Rules {
     return found
   }
 
-  /// Functions and initialisers with their first line (1-based) and length, by indentation: the
-  /// formatter guarantees that the closing brace stands below the `func`.
+  /// Returns the functions and initializers with their first line (1-based) and length. It relies
+  /// on the formatter aligning the closing brace with the `func`.
   static func functions(_ file: SourceFile) -> [(name: String, line: Int, count: Int)] {
     let code = file.code
     var found: [(String, Int, Int)] = []
     for (number, line) in code.enumerated() where line.includes("func") || line.includes("init") {
-      let words = line.split(separator: " ").map(String.init)
-      let isFunction = words.contains("func")
+      let tokens = line.split(separator: " ").map(String.init)
+      let isFunction = tokens.contains("func")
       let isInitialiser =
-        words.contains { $0.hasPrefix("init(") || $0.hasPrefix("init?(") }
-        && words.allSatisfy { !$0.hasPrefix("self.init") && !$0.hasPrefix("=") }
+        tokens.contains { $0.hasPrefix("init(") || $0.hasPrefix("init?(") }
+        && tokens.allSatisfy { !$0.hasPrefix("self.init") && !$0.hasPrefix("=") }
       guard isFunction || isInitialiser else { continue }
       let indent = line.prefix { $0 == " " }
       guard
@@ -207,8 +211,8 @@ enum Rules {
       else { continue }
       let name =
         isFunction
-        ? words[words.firstIndex(of: "func").map { $0 + 1 } ?? 0] : "init"
-      // A declaration without a body, as a protocol has, ends before anything opens.
+        ? tokens[tokens.firstIndex(of: "func").map { $0 + 1 } ?? 0] : "init"
+      // A declaration without a body, as in a protocol, ends before any brace opens.
       let signatureEnd = code[number...end].firstIndex {
         $0.hasSuffix("{") || $0.contains("{ ")
       }
@@ -227,7 +231,7 @@ enum Rules {
 
   static func names(_ path: String) -> [Violation] {
     let banned = ["Util", "Helper", "Manager", "Common", "Misc", "Impl", "Handler2"]
-    // Kubernetes' own word for the program.
+    // These are Kubernetes' own names.
     let name = (path as NSString).lastPathComponent
       .replacingOccurrences(of: "ControllerManager", with: "")
       .replacingOccurrences(of: "FieldManager", with: "")
@@ -237,8 +241,8 @@ enum Rules {
     }
   }
 
-  /// A note of unfinished work names who and which issue: `TODO(name, #12)`.
-  static func notes(_ file: SourceFile) -> [Violation] {
+  /// Checks that a marker of unfinished work names a person and an issue: `TODO(name, #12)`.
+  static func todos(_ file: SourceFile) -> [Violation] {
     file.lines.enumerated().compactMap { number, line in
       for word in ["TODO", "FIXME", "XXX"] where line.includes(word) {
         guard let range = line.range(of: word) else { continue }
@@ -290,13 +294,13 @@ enum Rules {
       let parts = mentions.utf8.split(whereSeparator: { bytes.contains($0) })
       return Set(parts.map { String(decoding: $0, as: UTF8.self) })
     }
-    let words = parts(separatedBy: "\"`/ \n")
+    let tokens = parts(separatedBy: "\"`/ \n")
     let strings = parts(separatedBy: "\"")
     return fixtures.filter { path in
       let name = (path as NSString).lastPathComponent
       if name == "README.md" || name.hasSuffix(".py") { return false }
       if enumeratedFixtures.contains(where: { path.hasPrefix($0) }) { return false }
-      return !words.contains(name) && !strings.contains(String(name.prefix { $0 != "." }))
+      return !tokens.contains(name) && !strings.contains(String(name.prefix { $0 != "." }))
     }
     .map { Violation(path: $0, line: 0, rule: "no test or script names this fixture") }
   }

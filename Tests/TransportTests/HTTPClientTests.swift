@@ -6,7 +6,7 @@ import Linux
 import Testing
 import Transport
 
-@Suite struct `Plain requests of our own client` {
+@Suite struct `HTTP client requests` {
   private let loop: EventLoop
 
   init() throws {
@@ -26,7 +26,7 @@ import Transport
     return outcome ?? .failure(.timedOut)
   }
 
-  @Test func `status, fields and body come back`() throws {
+  @Test func `the response contains the status, header fields and body`() throws {
     let server = try EchoServer(loop: loop)
     let response = try send(server.url + "/hello").get()
     #expect(response.status == .ok && response.body == "hello\n")
@@ -40,7 +40,7 @@ import Transport
     #expect(loop.run(atMost: .seconds(5)) { server.server.connectionCount == 0 })
   }
 
-  @Test func `a name or an authority that is wrong is refused over TLS`() throws {
+  @Test func `a TLS server with the wrong name or CA is rejected`() throws {
     let certificates = try TestCertificates()
     let context = try TLSContext(.server(certificates.server()))
     let server = try EchoServer(loop: loop, settings: ChannelSettings(tls: context))
@@ -59,7 +59,7 @@ import Transport
     }
   }
 
-  @Test func `what cannot be answered has its reason`() throws {
+  @Test func `a failed request reports the reason`() throws {
     let server = try EchoServer(loop: loop)
     #expect(try send("ftp://localhost/") == .failure(.unsupportedScheme("ftp")))
     #expect(try send("https://localhost/") == .failure(.unsupportedScheme("https")))
@@ -73,32 +73,33 @@ import Transport
   }
 
   @Test(arguments: [
-    ("SSH-2.0-OpenSSH_9\r\n\r\n", HTTPClientError.broken(.badStartLine)),
-    ("HTTP/1.1 200 OK\r\ncontent-length: 10\r\n\r\nhalf", .cutShort(.peer)),
-    ("HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\nzz\r\n", .broken(.badChunk)),
-    ("", .cutShort(.peer)),
+    ("SSH-2.0-OpenSSH_9\r\n\r\n", HTTPClientError.invalidResponse(.badStartLine)),
+    ("HTTP/1.1 200 OK\r\ncontent-length: 10\r\n\r\nhalf", .truncated(.peer)),
+    ("HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\nzz\r\n", .invalidResponse(.badChunk)),
+    ("", .truncated(.peer)),
   ])
-  func `a server that talks nonsense is told from one that answers`(
-    _ nonsense: String, _ error: HTTPClientError
+  func `a malformed or truncated response fails with a specific error`(
+    _ rawResponse: String, _ error: HTTPClientError
   ) throws {
-    var talkers: [Talker] = []
+    var responders: [FixedResponsePeer] = []
     let listener = try TCPListener(on: SocketAddress(.loopbackV4, port: 0), loop: loop) {
       [loop] socket, peer in
-      let talker = Talker(nonsense)
+      let responder = FixedResponsePeer(rawResponse)
       do {
-        talker.connection = try TCPConnection(socket, peer: peer, loop: loop, delegate: talker)
+        responder.connection = try TCPConnection(
+          socket, peer: peer, loop: loop, delegate: responder)
       } catch {
         Issue.record("\(error)")
       }
-      talkers.append(talker)
+      responders.append(responder)
     }
     #expect(try send("http://\(listener.address)/") == .failure(error))
     listener.close()
   }
 }
 
-/// Says its piece to whoever asks anything, and ends.
-private final class Talker: TCPConnectionDelegate {
+/// A peer that responds to any request with fixed text and then closes the connection.
+private final class FixedResponsePeer: TCPConnectionDelegate {
   var connection: TCPConnection?
   private let text: String
 

@@ -2,10 +2,10 @@ import Testing
 
 @testable import Transport
 
-@Suite struct `Numbers of requests over HTTP/1.1` {
-  /// A connection that lasted for 2^31 requests ended the process.
-  @Test func `begin again behind the last one`() {
-    #expect(HTTP1ServerHalf.number(after: 1) == 3)
-    #expect(HTTP1ServerHalf.number(after: .max) == 1)
+@Suite struct `HTTP/1.1 request numbers` {
+  /// Without wraparound, a connection that served 2^31 requests would crash the process.
+  @Test func `request numbers wrap around after the maximum`() {
+    #expect(HTTP1ServerHandler.number(after: 1) == 3)
+    #expect(HTTP1ServerHandler.number(after: .max) == 1)
   }
 }

@@ -6,8 +6,8 @@ import Linux
 import Testing
 import Transport
 
-/// Our client's TLS against `openssl s_server`.
-@Suite struct `TLS towards foreign servers` {
+/// Tests the TLS client against `openssl s_server`.
+@Suite struct `The TLS client with third-party servers` {
   private let certificates: TestCertificates
   private let loop: EventLoop
 
@@ -16,7 +16,7 @@ import Transport
     loop = try EventLoop()
   }
 
-  /// Starts a server that sends back what it reads in reverse, and finds its port.
+  /// Starts a server that echoes its input reversed, and returns it with its address.
   private func server(
     _ credentials: TLSCredentials, _ arguments: [String] = []
   ) throws -> (tool: ToolRun, address: SocketAddress) {
@@ -37,7 +37,7 @@ import Transport
     return (tool, SocketAddress(.loopbackV4, port: port ?? 1))
   }
 
-  private func outcome(
+  private func connect(
     _ address: SocketAddress, name: String, _ settings: TLSSettings
   ) throws -> ChannelProbe {
     let channelSettings = ChannelSettings(tls: try TLSContext(settings))
@@ -52,23 +52,23 @@ import Transport
     return probe
   }
 
-  private var trusting: TLSSettings {
+  private var trustedSettings: TLSSettings {
     .client(trustedFile: certificates.authorityFile, protocols: [])
   }
 
   @Test(arguments: ["localhost", "127.0.0.1"])
-  func `a server with the right chain and name is believed`(_ name: String) throws {
+  func `a server with a valid chain and name is trusted`(_ name: String) throws {
     let (tool, address) = try server(certificates.server())
     defer { tool.stop() }
-    let probe = try outcome(address, name: name, trusting)
+    let probe = try connect(address, name: name, trustedSettings)
     #expect(probe.received.text == "em esrever\n")
   }
 
-  @Test func `another authority's server is refused`() throws {
+  @Test func `a server certificate from another CA is rejected`() throws {
     let other = try TestCertificates("another CA")
     let (tool, address) = try server(other.server())
     defer { tool.stop() }
-    let probe = try outcome(address, name: "localhost", trusting)
+    let probe = try connect(address, name: "localhost", trustedSettings)
     guard case .tls(.certificateRejected(let code, _)) = probe.reason else {
       Issue.record("not refused: \(String(describing: probe.reason))")
       return
@@ -78,14 +78,14 @@ import Transport
     #expect(!probe.hasOpened && probe.received.isEmpty)
   }
 
-  @Test func `an expired server is refused`() throws {
+  @Test func `an expired server certificate is rejected`() throws {
     var profile = CertificateProfile(
       commonName: "old", usage: .server, hostNames: ["localhost"], now: Machine.wallTime(),
       validity: .seconds(60))
     profile.notAfter = WallTime(milliseconds: Machine.wallTime().milliseconds - 60_000)
     let (tool, address) = try server(certificates.issue(profile, as: "old"))
     defer { tool.stop() }
-    let probe = try outcome(address, name: "localhost", trusting)
+    let probe = try connect(address, name: "localhost", trustedSettings)
     // X509_V_ERR_CERT_HAS_EXPIRED
     #expect(
       probe.reason == .tls(.certificateRejected(code: 10, reason: "certificate has expired")))
@@ -95,34 +95,34 @@ import Transport
   @Test(arguments: [
     ("other.example", 62, "hostname mismatch"), ("127.0.0.2", 64, "IP address mismatch"),
   ])
-  func `a server with another name is refused`(
+  func `a server certificate for another name is rejected`(
     _ name: String, _ code: Int, _ reason: String
   ) throws {
     let (tool, address) = try server(certificates.server())
     defer { tool.stop() }
-    let probe = try outcome(address, name: name, trusting)
+    let probe = try connect(address, name: name, trustedSettings)
     #expect(probe.reason == .tls(.certificateRejected(code: code, reason: reason)))
     #expect(!probe.hasOpened)
   }
 
-  @Test func `the common name alone makes no server's name`() throws {
+  @Test func `the common name is not used to verify the server name`() throws {
     let profile = CertificateProfile(
       commonName: "localhost", usage: .server, addresses: ["192.0.2.1"], now: Machine.wallTime(),
       validity: .seconds(60))
     let (tool, address) = try server(certificates.issue(profile, as: "cn-only"))
     defer { tool.stop() }
-    let probe = try outcome(address, name: "localhost", trusting)
+    let probe = try connect(address, name: "localhost", trustedSettings)
     #expect(
       probe.reason == .tls(.certificateRejected(code: 62, reason: "hostname mismatch")))
   }
 
-  @Test func `a client's certificate is no server's`() throws {
+  @Test func `a client certificate is rejected as a server certificate`() throws {
     let profile = CertificateProfile(
       commonName: "client", usage: .client, hostNames: ["localhost"], now: Machine.wallTime(),
       validity: .seconds(60))
     let (tool, address) = try server(certificates.issue(profile, as: "client-as-server"))
     defer { tool.stop() }
-    let probe = try outcome(address, name: "localhost", trusting)
+    let probe = try connect(address, name: "localhost", trustedSettings)
     guard case .tls(.certificateRejected(let code, _)) = probe.reason else {
       Issue.record("not refused: \(String(describing: probe.reason))")
       return
@@ -131,17 +131,19 @@ import Transport
     #expect(code == 26)
   }
 
-  @Test func `a server that wants a certificate gets it, or ends the session`() throws {
+  @Test func `a server that requires a client certificate accepts only a client that has one`()
+    throws
+  {
     let (tool, address) = try server(
       certificates.server(),
       ["-Verify", "1", "-verify_return_error", "-CAfile", certificates.authorityFile])
     defer { tool.stop() }
     let credentials = try certificates.client()
-    let known = try outcome(
+    let known = try connect(
       address, name: "localhost",
       .client(credentials, trustedFile: certificates.authorityFile, protocols: []))
     #expect(known.received.text == "em esrever\n")
-    let unknown = try outcome(address, name: "localhost", trusting)
+    let unknown = try connect(address, name: "localhost", trustedSettings)
     #expect(unknown.received.isEmpty)
     guard case .tls(.protocolFailure(let reason)) = unknown.reason else {
       Issue.record("not ended: \(String(describing: unknown.reason))")
@@ -150,18 +152,18 @@ import Transport
     #expect(reason.contains("certificate required"), "\(reason)")
   }
 
-  @Test func `without verification any server is believed, and nobody is known`() throws {
+  @Test func `without verification, any server is accepted and has no peer identity`() throws {
     let other = try TestCertificates("another CA")
     let (tool, address) = try server(other.server())
     defer { tool.stop() }
-    var settings = trusting
+    var settings = trustedSettings
     settings.verification = .none
-    let probe = try outcome(address, name: "anything", settings)
+    let probe = try connect(address, name: "anything", settings)
     #expect(probe.received.text == "em esrever\n")
     #expect(probe.identity == nil)
   }
 
-  @Test func `a gRPC client refuses a server without h2`() throws {
+  @Test func `a gRPC client rejects a server without h2`() throws {
     let (tool, address) = try server(certificates.server(), ["-alpn", "http/1.1"])
     defer { tool.stop() }
     let tls = try TLSContext(
@@ -175,12 +177,12 @@ import Transport
     #expect(result == .failure(.unreachable(.noCommonProtocol(address))))
   }
 
-  @Test func `a server that ends without goodbye cuts the session short`() throws {
+  @Test func `a close without close_notify is reported as truncation`() throws {
     let (tool, address) = try server(certificates.server())
     let probe = ChannelProbe()
     let channel = try Channel(
       to: address, serverName: "localhost", loop: loop,
-      settings: ChannelSettings(tls: try TLSContext(trusting)), delegate: probe)
+      settings: ChannelSettings(tls: try TLSContext(trustedSettings)), delegate: probe)
     channel.write("x\n")
     #expect(loop.run(atMost: .seconds(10)) { !probe.received.isEmpty })
     tool.stop()
@@ -191,7 +193,7 @@ import Transport
   }
 }
 
-/// Keeps what happens on a channel.
+/// Records the events of a channel.
 final class ChannelProbe: ChannelDelegate {
   private(set) var hasOpened = false
   private(set) var reason: ChannelCloseReason?

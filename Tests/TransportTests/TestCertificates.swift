@@ -2,20 +2,20 @@ import Base
 import Cryptography
 import Linux
 
-/// A folder that ends with this object.
-final class TemporaryFolder {
+/// A temporary directory that is removed when this object is released.
+final class TemporaryDirectory {
   let path: String
 
   init() throws {
     path = "/tmp/keelson-test-\(Machine.processID)-\(Machine.randomWord())"
-    try Files.makeFolder(path)
+    try Files.makeDirectory(path)
   }
 
   deinit {
     do {
       try Files.removeTree(path)
     } catch {
-      // A left-over folder under /tmp harms no test.
+      // A leftover directory under /tmp does not affect other tests.
       return
     }
   }
@@ -23,17 +23,17 @@ final class TemporaryFolder {
   func file(_ name: String) -> String { path + "/" + name }
 }
 
-/// An authority and certificates of its making, as files.
+/// A test CA and the certificates that it issues, stored as files.
 final class TestCertificates {
-  let folder: TemporaryFolder
+  let directory: TemporaryDirectory
   let authority: CertificateAuthority
   let authorityFile: String
 
   init(_ name: String = "test CA") throws {
-    folder = try TemporaryFolder()
-    authority = try CertificateAuthority.make(
+    directory = try TemporaryDirectory()
+    authority = try CertificateAuthority.create(
       commonName: name, now: Machine.wallTime(), validity: .seconds(3600))
-    authorityFile = folder.file("ca.crt")
+    authorityFile = directory.file("ca.crt")
     try Files.replace(authorityFile, with: authority.certificate.pem())
   }
 
@@ -41,13 +41,13 @@ final class TestCertificates {
   func issue(_ profile: CertificateProfile, as name: String) throws -> TLSCredentials {
     let certified = try authority.issue(profile)
     let credentials = TLSCredentials(
-      certificateFile: folder.file(name + ".crt"), privateKeyFile: folder.file(name + ".key"))
+      certificateFile: directory.file(name + ".crt"), privateKeyFile: directory.file(name + ".key"))
     try Files.replace(credentials.privateKeyFile, with: certified.key.pem())
     try Files.replace(credentials.certificateFile, with: certified.certificate.pem())
     return credentials
   }
 
-  /// For localhost and 127.0.0.1.
+  /// Issues a server certificate for localhost and 127.0.0.1.
   func server(as name: String = "server") throws -> TLSCredentials {
     try issue(
       CertificateProfile(

@@ -3,11 +3,11 @@ import Raft
 import Testing
 import WAL
 
-/// Runs a log under seeded crashes and keeps what was promised: that which `completed` confirmed.
+/// Runs a log under seeded crashes and tracks the writes that `completed` confirmed as durable.
 private struct CrashRun {
   var random: PRNG
   var driven: DrivenLog
-  /// The whole log as it was appended, and how much of it was confirmed.
+  /// All appended entries, and the number of them that were confirmed.
   var appended: [Entry] = []
   var confirmed = 0
   var hardState = HardState()
@@ -21,7 +21,7 @@ private struct CrashRun {
     driven = try DrivenLog()
   }
 
-  mutating func work() throws {
+  mutating func runRandomOperations() throws {
     for _ in 0..<random.below(12) + 1 {
       switch random.below(10) {
       case 0 where confirmed < appended.count: overwrite()
@@ -32,13 +32,13 @@ private struct CrashRun {
           try driven.disk.perform(operations)
           driven.log.sparePrepared()
         }
-      default: appendSome()
+      default: appendRandomEntries()
       }
       if random.chance(Ratio(1, in: 2)) { try flush() }
     }
   }
 
-  private mutating func appendSome() {
+  private mutating func appendRandomEntries() {
     let entries = (0..<random.below(3) + 1).map { position in
       entry(UInt64(appended.count + position + 1), term: term, bytes: random.below(1500))
     }
@@ -46,11 +46,11 @@ private struct CrashRun {
     driven.append(entries)
   }
 
-  /// A new leader's entries take the place of some that were not confirmed.
+  /// Replaces some unconfirmed entries with a new leader's entries.
   private mutating func overwrite() {
     term += 1
     appended.removeLast(random.below(appended.count - confirmed) + 1)
-    appendSome()
+    appendRandomEntries()
   }
 
   private mutating func vote() {
@@ -75,21 +75,21 @@ private struct CrashRun {
     try driven.disk.perform(driven.log.release(through: checkpoint.index))
   }
 
-  /// Loses power in the middle of the work, reads the log again and compares.
+  /// Simulates a power loss during random operations, then recovers the log and verifies it.
   mutating func crashAndCheck() throws {
     driven.disk.operationsLeft = random.below(40)
-    do { try work() } catch DiskError.failed {}
+    do { try runRandomOperations() } catch DiskError.failed {}
     driven.disk.crash(&random)
     let recovery = try driven.recover(checkpoint, floor: floor)
-    let behind = Int(checkpoint.index.value)
-    // All that was confirmed is there. More may be: of what was appended, in order.
-    let kept = behind + recovery.entries.count
-    try #require(kept >= confirmed)
-    let wanted = appended[behind..<confirmed]
-    #expect(Array(recovery.entries.prefix(wanted.count)) == Array(wanted))
+    let checkpointedCount = Int(checkpoint.index.value)
+    // All confirmed entries must be present. Further appended entries may follow, in order.
+    let recoveredCount = checkpointedCount + recovery.entries.count
+    try #require(recoveredCount >= confirmed)
+    let expected = appended[checkpointedCount..<confirmed]
+    #expect(Array(recovery.entries.prefix(expected.count)) == Array(expected))
     #expect(hardStates.contains(recovery.hardState))
     #expect(recovery.hardState.term >= hardState.term)
-    appended = Array(appended[..<behind]) + recovery.entries
+    appended = Array(appended[..<checkpointedCount]) + recovery.entries
     confirmed = appended.count
     hardState = recovery.hardState
     hardStates = [hardState]
@@ -99,22 +99,24 @@ private struct CrashRun {
 
 @Suite struct `A log that loses power` {
   @Test(arguments: 0..<150)
-  func `keeps all that it confirmed`(seed: Int) throws {
+  func `the log keeps all confirmed entries after a power loss`(seed: Int) throws {
     var run = try CrashRun(seed: UInt64(seed))
     for _ in 0..<12 { try run.crashAndCheck() }
   }
 }
 
 @Suite struct `A log whose sync failed` {
-  /// ext4 and XFS keep the pages of a failed sync and hold them for written (fsyncgate).
-  @Test func `makes durable anew what a restart finds in memory`() throws {
+  /// ext4 and XFS keep the pages of a failed sync cached and mark them as clean (fsyncgate).
+  @Test func `recovery rewrites entries that are only in the page cache to make them durable`()
+    throws
+  {
     for count in 1...8 {
       var driven = try DrivenLog()
       for index in 1...UInt64(count) { try driven.write([entry(index, bytes: 1500)]) }
       driven.append([entry(UInt64(count) + 1, bytes: 1500)])
       driven.disk.syncsToFail = 1
       #expect(throws: DiskError.self) { try driven.flush() }
-      // The process ends and starts again; the machine goes on.
+      // The process restarts, but the machine does not.
       let found = try driven.recover().entries
       #expect(found.count == count + 1)
       var random = PRNG(seed: UInt64(count))
@@ -124,18 +126,18 @@ private struct CrashRun {
   }
 }
 
-@Suite struct `Garbage in segment files` {
-  @Test func `flipped, copied and random bytes end in entries or in an error`() throws {
-    let scene = try TailScene()
-    let original = scene.driven.disk[scene.name]
-    let contents = scene.driven.disk.contents
-    let whole = try scene.driven.recover(scene.checkpoint).entries
+@Suite struct `Corrupt segment files` {
+  @Test func `recovery from flipped, copied or random bytes returns entries or an error`() throws {
+    let fixture = try RecycledSegmentFixture()
+    let original = fixture.driven.disk[fixture.name]
+    let contents = fixture.driven.disk.contents
+    let originalEntries = try fixture.driven.recover(fixture.checkpoint).entries
     var random = PRNG(seed: 20_261_122)
-    var refused = 0
+    var rejectedCount = 0
     for _ in 0..<1500 {
       var segment = original
       for _ in 0..<random.below(4) + 1 {
-        let start = random.below(random.chance(Ratio(1, in: 2)) ? scene.end : segment.count)
+        let start = random.below(random.chance(Ratio(1, in: 2)) ? fixture.end : segment.count)
         let length = min(random.below(64) + 1, segment.count - start)
         let source = random.below(segment.count - length)
         for offset in 0..<length {
@@ -146,20 +148,20 @@ private struct CrashRun {
           }
         }
       }
-      for (name, bytes) in contents { scene.driven.disk[name] = bytes }
-      scene.driven.disk[scene.name] = segment
+      for (name, bytes) in contents { fixture.driven.disk[name] = bytes }
+      fixture.driven.disk[fixture.name] = segment
       do {
-        let entries = try scene.driven.recover(scene.checkpoint).entries
-        #expect(entries == Array(whole.prefix(entries.count)))
+        let entries = try fixture.driven.recover(fixture.checkpoint).entries
+        #expect(entries == Array(originalEntries.prefix(entries.count)))
       } catch is WALError {
-        refused += 1
-        #expect(scene.driven.disk[scene.name] == segment)
+        rejectedCount += 1
+        #expect(fixture.driven.disk[fixture.name] == segment)
       }
     }
-    #expect(refused > 0 && refused < 1500)
+    #expect(rejectedCount > 0 && rejectedCount < 1500)
   }
 
-  @Test func `a file of random bytes is corrupt from its start`() throws {
+  @Test func `a file of random bytes is reported as corrupt at its start`() throws {
     var random = PRNG(seed: 5)
     for length in [0, 1, 511, 512, 4096] {
       let disk = CrashDisk()

@@ -1,48 +1,50 @@
 public import JSON
 public import KubeClientCore
 
-/// The changes that lead from the objects of a cluster to those of a bundle.
+/// The changes that make a cluster's objects match an add-on's bundle.
 public struct EnablingPlan: Sendable {
-  /// These objects are applied in order. They carry the add-on's label.
+  /// The objects to apply, in order. They have the add-on's label.
   public private(set) var applied: [(address: ObjectAddress, object: JSONValue)] = []
-  /// Somebody else has made these namespaces and definitions, which are used as they are.
-  public private(set) var borrowed: [ObjectAddress] = []
-  /// An earlier version or other settings had these objects, and the bundle has them no more.
+  /// The existing namespaces and definitions that the add-on did not create. They are used
+  /// unchanged.
+  public private(set) var reused: [ObjectAddress] = []
+  /// The objects of an earlier version or of earlier settings that are no longer in the bundle.
   public let pruned: [ObjectAddress]
   fileprivate let version: Int
   fileprivate let healthPath: String?
 
-  /// `live` has those of the bundle's objects that exist. Throws if one of them is in the way, or
-  /// if the record is that of a newer version.
+  /// `live` contains the bundle's objects that already exist. Throws if any of them conflicts, or
+  /// if the record is from a newer version.
   public init(
     _ addOn: AddOn, bundle: AddOnBundle, record: AddOnRecord, live: [ObjectAddress: JSONValue]
   ) throws(AddOnError) {
     guard record.version <= addOn.version || record.state == .disabled else {
-      throw .newerVersionEnabled(record.version, offered: addOn.version)
+      throw .newerVersionEnabled(record.version, available: addOn.version)
     }
     version = addOn.version
     healthPath = bundle.process?.healthPath
-    let wanted = bundle.addresses
-    pruned = record.objects.filter { !wanted.contains(where: $0.isSameObject) }
-    var taken: [ObjectAddress] = []
-    for (address, object) in zip(wanted, bundle.objects) {
+    let desired = bundle.addresses
+    pruned = record.objects.filter { !desired.contains(where: $0.isSameObject) }
+    var conflicts: [ObjectAddress] = []
+    for (address, object) in zip(desired, bundle.objects) {
       guard live[address]?["metadata"]?["deletionTimestamp"]?.string == nil else {
         throw .beingDeleted(address)
       }
       if live[address]?.belongs(to: addOn.name) ?? true {
         applied.append((address, object.labelled(for: addOn.name)))
       } else if address.holdsObjects {
-        borrowed.append(address)
+        reused.append(address)
       } else {
-        taken.append(address)
+        conflicts.append(address)
       }
     }
-    guard taken.isEmpty else { throw .namesTaken(taken) }
+    guard conflicts.isEmpty else { throw .nameConflict(conflicts) }
   }
 }
 
 extension AddOnRecord {
-  /// Notes that a plan is about to be carried out, so that both old and new objects may exist.
+  /// Records that a plan is about to be executed. Both old and new objects may exist during
+  /// execution.
   public mutating func begin(_ plan: EnablingPlan, on host: String) {
     self.host = host
     state = .enabling
@@ -50,15 +52,15 @@ extension AddOnRecord {
     objects = plan.pruned + plan.applied.map(\.address)
   }
 
-  /// Notes that a plan was carried out, though the objects in `kept` could not be pruned. Choices
-  /// are remembered only now, when the API has accepted what follows from them.
+  /// Records that a plan was executed, except that the objects in `retained` could not be pruned.
+  /// The settings are stored only now, after the API has accepted the resulting objects.
   public mutating func finish(
-    _ plan: EnablingPlan, keeping kept: [ObjectAddress], choices: [String: String]
+    _ plan: EnablingPlan, keeping retained: [ObjectAddress], choices: [String: String]
   ) {
     self.choices = choices
     state = .enabled
     healthPath = plan.healthPath
-    objects = kept + plan.applied.map(\.address)
+    objects = retained + plan.applied.map(\.address)
   }
 }
 

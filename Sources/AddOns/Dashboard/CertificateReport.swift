@@ -3,11 +3,11 @@ import Cryptography
 import JSON
 import Linux
 
-/// Lists certificates of this host with their lifetimes. It opens no file of a key.
+/// Lists this host's certificates with their validity periods. It never opens private key files.
 public enum CertificateReport: Sendable {
-  /// Every `.crt` file in this folder and below it is read.
-  case folder(String)
-  /// These files are read.
+  /// Read every `.crt` file in this directory, recursively.
+  case directory(String)
+  /// Read these files.
   case files([String])
 
   /// Returns the state that `keelson status` gives to a certificate with these dates.
@@ -16,18 +16,18 @@ public enum CertificateReport: Sendable {
   func json(_ check: Check) throws(Errno) -> JSONValue {
     let rows: [JSONValue] =
       switch self {
-      case .folder(let path): try Self.rows(below: path, prefix: "", check)
+      case .directory(let path): try Self.rows(below: path, prefix: "", check)
       case .files(let paths): paths.flatMap { Self.rows(ofFile: $0, named: $0, check) }
       }
     return ["host": .string(try Machine.hostName()), "certificates": .array(rows)]
   }
 
-  private static func rows(below folder: String, prefix: String, _ check: Check) throws(Errno)
+  private static func rows(below directory: String, prefix: String, _ check: Check) throws(Errno)
     -> [JSONValue]
   {
     var found: [JSONValue] = []
-    for entry in try Files.list(folder).sorted() {
-      let path = "\(folder)/\(entry)"
+    for entry in try Files.list(directory).sorted() {
+      let path = "\(directory)/\(entry)"
       if entry.hasSuffix(".crt") {
         found += rows(ofFile: path, named: prefix + entry.dropLast(".crt".count), check)
       } else if Files.exists(path + "/.") {

@@ -22,9 +22,9 @@ public struct CgroupHierarchy: Hashable, Sendable {
     }
   }
 
-  /// The folder of this process' own group for a controller, v1 before v2; nil where the host does
-  /// not offer it.
-  public func ownFolder(controller: String) -> String? {
+  /// Returns the directory of this process's cgroup for a controller, preferring v1 to v2. Returns
+  /// nil if the host does not have the controller.
+  public func ownDirectory(controller: String) -> String? {
     if let mount = controllerMounts[controller], let group = ownGroups[controller] {
       return mount + (group == "/" ? "" : group)
     }
@@ -34,22 +34,23 @@ public struct CgroupHierarchy: Hashable, Sendable {
     return nil
   }
 
-  /// Why a v2 controller does not reach a group.
-  public struct Undelegated: Error, Hashable, Sendable {
+  /// The reason why a v2 controller could not be enabled for a cgroup.
+  public struct DelegationFailure: Error, Hashable, Sendable {
     public let controller: String
-    /// The file that does not name it.
+    /// The cgroup.subtree_control file that does not list the controller.
     public let path: String
     public let cause: Errno
   }
 
-  /// Enables v2 controllers at each level from the mount's root to `folder`, because a cgroup has
-  /// only those in its parent's cgroup.subtree_control (cgroups(7)). Returns those that failed.
-  public func delegate(_ controllers: [String], below folder: String) -> [Undelegated] {
-    guard let root = unifiedMount, folder == root || folder.hasPrefix(bytes: root + "/") else {
+  /// Enables v2 controllers at each level from the mount's root to `directory`, because a cgroup
+  /// has only those in its parent's cgroup.subtree_control (cgroups(7)). Returns those that failed.
+  public func delegate(_ controllers: [String], below directory: String) -> [DelegationFailure] {
+    guard let root = unifiedMount, directory == root || directory.hasPrefix(bytes: root + "/")
+    else {
       return []
     }
     var levels = [root]
-    for name in folder.dropFirst(root.count).split(byte: "/") {
+    for name in directory.dropFirst(root.count).split(byte: "/") {
       levels.append("\(levels[levels.count - 1])/\(name)")
     }
     return controllers.compactMap { controller in
@@ -60,7 +61,7 @@ public struct CgroupHierarchy: Hashable, Sendable {
           if enabled.contains(Substring(controller)) { continue }
           try enable(controller, in: level)
         } catch {
-          return Undelegated(controller: controller, path: path, cause: error)
+          return DelegationFailure(controller: controller, path: path, cause: error)
         }
       }
       return nil
@@ -80,7 +81,7 @@ public struct CgroupHierarchy: Hashable, Sendable {
         guard error == .busy, cgroup == unifiedMount, attemptsLeft > 0 else { throw error }
       }
       attemptsLeft -= 1
-      try Files.makeFolders(cgroup + "/init", mode: 0o755)
+      try Files.makeDirectories(cgroup + "/init", mode: 0o755)
       let target = try Files.open(cgroup + "/init/cgroup.procs", .write)
       for pid in try Files.read(cgroup + "/cgroup.procs").text.split(byte: "\n") {
         // The process may have exited. If it remains, the next attempt fails.
@@ -110,7 +111,7 @@ public struct CgroupHierarchy: Hashable, Sendable {
     return CgroupHierarchy(mountInfo: mounts, groups: groups, unifiedControllers: controllers)
   }
 
-  /// From the texts of mountinfo (proc_pid_mountinfo(5)), cgroup (cgroups(7)) and
+  /// Parses the contents of mountinfo (proc_pid_mountinfo(5)), cgroup (cgroups(7)) and
   /// cgroup.controllers.
   public init(mountInfo: String, groups: String, unifiedControllers: String) {
     var own: [String: String] = [:]

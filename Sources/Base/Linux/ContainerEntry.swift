@@ -3,16 +3,18 @@ internal import CLinux
 
 // Safety: every pointer outlives its call, which keeps none; a forked child has its own copies.
 
-/// A command that joins a running container, with the walls that it takes on before it runs.
+/// A command to run in an existing container, with the restrictions that are applied before it
+/// starts.
 ///
-/// The container can make the command's program a link to `/proc/self/exe`, and so come to hold the
-/// caller's own program. Only a process that runs from `Mounts.readOnlyView` should start one.
+/// The container can make the command's program a link to `/proc/self/exe`, and so gain access to
+/// the caller's own executable. Only a process that runs from `Mounts.readOnlyView` should start
+/// one.
 public struct ContainerEntry: Sendable {
   /// The paths in the container at which the program is tried, in order.
   public var programs: [String] = []
   public var arguments: [String] = []
   public var environment: [String] = []
-  public var folder = "/"
+  public var directory = "/"
   public var user: UInt32 = 0
   public var group: UInt32 = 0
   public var otherGroups: [UInt32] = []
@@ -23,22 +25,22 @@ public struct ContainerEntry: Sendable {
   public var seccompFilter = Bytes()
   public var oomScoreAdjustment = 0
   public var cgroupFiles: [String] = []
-  /// The container has a user namespace other than the caller's.
-  public var joinsUsers = false
+  /// Whether the container's user namespace differs from the caller's.
+  public var joinsUserNamespace = false
 
   public init() {}
 
-  /// Starts a child that leads a session and ends with the command's code, without waiting for
-  /// anything. Where the command cannot be started, the child says why on `output`.
+  /// Starts a child that leads a session and exits with the command's exit code. It does not wait.
+  /// If the command cannot be started, the child writes the reason to `output`.
   public func start(
     beside process: borrowing ProcessDescriptor, output: borrowing FileDescriptor
   ) throws(Errno) -> Process {
-    let texts = programs + arguments + environment + cgroupFiles + [folder]
+    let texts = programs + arguments + environment + cgroupFiles + [directory]
     guard !arguments.isEmpty, !texts.contains(where: { $0.utf8.contains(0) }) else {
       throw .invalid
     }
     let entry = clinux_entry(
-      process: process.rawValue, joins_users: joinsUsers ? 1 : 0, output: output.rawValue,
+      process: process.rawValue, joins_users: joinsUserNamespace ? 1 : 0, output: output.rawValue,
       uid: user, gid: group, group_count: otherGroups.count, capabilities: capabilities,
       no_new_privileges: forbidsNewPrivileges ? 1 : 0, filter_bytes: seccompFilter.count)
     let outcome = unsafe CStrings(cgroupFiles).withPointers { cgroupFiles in
@@ -46,7 +48,7 @@ public struct ContainerEntry: Sendable {
         unsafe CStrings(arguments).withPointers { arguments in
           unsafe CStrings(environment).withPointers { environment in
             unsafe clinux_enter(
-              entry, otherGroups, seccompFilter.array, String(oomScoreAdjustment), folder,
+              entry, otherGroups, seccompFilter.array, String(oomScoreAdjustment), directory,
               cgroupFiles, programs, arguments, environment)
           }
         }

@@ -3,8 +3,8 @@ internal import CLinux
 /// A failed system call's number, as errno(3) lists them.
 public struct Errno: Error, Hashable, Sendable {
   public let rawValue: Int32
-  /// The kernel's own words for the failure, which only netlink gives. Errors with the same number
-  /// are equal, whatever their words.
+  /// The kernel's error message, which only netlink provides. Errors with the same number are
+  /// equal, regardless of their message.
   public let explanation: String?
 
   public init(rawValue: Int32, explanation: String? = nil) {
@@ -30,15 +30,15 @@ public struct Errno: Error, Hashable, Sendable {
   public static let exists = Errno(rawValue: 17)
   public static let crossesDevices = Errno(rawValue: 18)
   public static let noDevice = Errno(rawValue: 19)
-  public static let notFolder = Errno(rawValue: 20)
-  public static let isFolder = Errno(rawValue: 21)
+  public static let notDirectory = Errno(rawValue: 20)
+  public static let isDirectory = Errno(rawValue: 21)
   public static let invalid = Errno(rawValue: 22)
   public static let tooManyOpenFiles = Errno(rawValue: 24)
   public static let tooManyOpenFilesInSystem = Errno(rawValue: 23)
   public static let noSpace = Errno(rawValue: 28)
   public static let readOnly = Errno(rawValue: 30)
   public static let brokenPipe = Errno(rawValue: 32)
-  public static let folderNotEmpty = Errno(rawValue: 39)
+  public static let directoryNotEmpty = Errno(rawValue: 39)
   public static let badMessage = Errno(rawValue: 74)
   public static let addressFamilyUnsupported = Errno(rawValue: 97)
   public static let addressInUse = Errno(rawValue: 98)
@@ -56,7 +56,7 @@ public struct Errno: Error, Hashable, Sendable {
 }
 
 extension Errno: CustomStringConvertible {
-  /// The C library's text, such as `No such file or directory`, and any explanation behind it.
+  /// The C library's message, such as `No such file or directory`, followed by any explanation.
   public var description: String {
     var buffer = [CChar](repeating: 0, count: 128)
     // Safety: the call writes at most `count` bytes and ends them with a zero.
@@ -73,7 +73,7 @@ func text(ofCString characters: [CChar]) -> String {
   return String(decoding: characters[..<end].map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
 }
 
-/// The value of a CLinux call, which answers a negated errno where it failed.
+/// Returns the result of a CLinux call, or throws if it is a negated errno.
 @inline(__always)
 func check<Value: SignedInteger & FixedWidthInteger>(_ value: Value) throws(Errno) -> Value {
   guard value >= 0 else { throw Errno(rawValue: Int32(-value)) }

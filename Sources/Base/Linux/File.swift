@@ -14,19 +14,19 @@ public struct OpenOptions: OptionSet, Sendable {
   public static let create = OpenOptions(rawValue: 4)
   public static let truncate = OpenOptions(rawValue: 8)
   public static let append = OpenOptions(rawValue: 16)
-  /// With `create`: fails where the file exists.
+  /// With `create`, fails if the file exists.
   public static let exclusive = OpenOptions(rawValue: 32)
-  public static let folder = OpenOptions(rawValue: 64)
+  public static let directory = OpenOptions(rawValue: 64)
   public static let nonblocking = OpenOptions(rawValue: 128)
   public static let noFollow = OpenOptions(rawValue: 256)
 }
 
-/// What a name stands for.
+/// The metadata of a file, stat(2).
 public struct FileStatus: Hashable, Sendable {
   /// The kinds of file, by their bits in a mode (inode(7)).
   public enum Kind: UInt32, Sendable {
     case file = 0o100000
-    case folder = 0o040000
+    case directory = 0o040000
     case link = 0o120000
     case socket = 0o140000
     case characterDevice = 0o020000
@@ -39,15 +39,15 @@ public struct FileStatus: Hashable, Sendable {
   public let mode: UInt32
   public let owner: UInt32
   public let group: UInt32
-  /// The number of names that the file has.
+  /// The number of hard links.
   public let linkCount: UInt64
   public let device: UInt64
   public let inode: UInt64
-  /// Bytes.
+  /// The size in bytes.
   public let size: UInt64
-  /// Bytes that the file takes up on the disk.
+  /// The disk space that the file uses, in bytes.
   public let allocatedBytes: UInt64
-  /// Nanoseconds since 1970.
+  /// The modification time, in nanoseconds since 1970.
   public let modifiedNanoseconds: Int64
 
   init(_ status: clinux_status) {
@@ -64,19 +64,21 @@ public struct FileStatus: Hashable, Sendable {
   }
 }
 
-/// Room on a file system.
+/// The total and available space of a file system.
 public struct FileSystemSpace: Hashable, Sendable {
   public let totalBytes: UInt64
-  /// Free to processes without privilege.
+  /// The bytes available to unprivileged processes.
   public let availableBytes: UInt64
-  /// Both are zero on a file system that makes inodes as it needs them, such as btrfs.
+  /// The inode counts. Both are zero on a file system that allocates inodes dynamically, such as
+  /// btrfs.
   public let totalInodes: UInt64
   public let freeInodes: UInt64
   /// The magic number that statfs(2) lists: 0x63677270 is cgroup v2, 0x01021994 tmpfs.
   public let fileSystem: UInt64
 }
 
-/// Files by path. A path is relative to `folder` where one is given, else to the working directory.
+/// File operations by path. A path is relative to `directory` if one is given, and otherwise to the
+/// working directory.
 public enum Files {
   public static func open(
     _ path: String, _ options: OpenOptions, mode: UInt32 = 0o600
@@ -87,104 +89,106 @@ public enum Files {
   }
 
   public static func open(
-    _ path: String, in folder: borrowing FileDescriptor, _ options: OpenOptions,
+    _ path: String, in directory: borrowing FileDescriptor, _ options: OpenOptions,
     mode: UInt32 = 0o600
   ) throws(Errno) -> FileDescriptor {
-    let outcome = unsafe clinux_open(folder.rawValue, path, options.rawValue, mode)
+    let outcome = unsafe clinux_open(directory.rawValue, path, options.rawValue, mode)
     return FileDescriptor(owning: try check(outcome))
   }
 
-  /// A file's whole contents.
+  /// Returns a file's entire contents.
   public static func read(_ path: String) throws(Errno) -> Bytes {
     try open(path, .read).readToEnd()
   }
 
-  /// Replaces a file so that a reader or a crash sees the old contents or the new ones: written
-  /// beside it, synced, renamed over it, folder synced.
+  /// Replaces a file atomically and durably: it writes and syncs a temporary file, renames it over
+  /// the target, and syncs the directory.
   public static func replace(_ path: String, with bytes: Bytes, mode: UInt32 = 0o600) throws(Errno)
   {
-    let draft = path + ".new"
-    let file = try open(draft, [.write, .create, .truncate], mode: mode)
+    let temporaryPath = path + ".new"
+    let file = try open(temporaryPath, [.write, .create, .truncate], mode: mode)
     // Otherwise the umask would decide whether other users can read the file.
-    if mode & 0o077 != 0 { try setMode(draft, mode) }
+    if mode & 0o077 != 0 { try setMode(temporaryPath, mode) }
     try file.write(bytes)
     try file.sync()
     try file.close()
-    try rename(draft, to: path)
-    try syncFolder(folder(of: path))
+    try rename(temporaryPath, to: path)
+    try syncDirectory(directory(of: path))
   }
 
   public static func rename(_ source: String, to target: String) throws(Errno) {
     _ = try check(unsafe clinux_rename(clinux_at_cwd, source, target))
   }
 
-  /// Both below one folder.
+  /// Renames a file. Both paths are relative to the directory.
   public static func rename(
-    _ source: String, to target: String, in folder: borrowing FileDescriptor
+    _ source: String, to target: String, in directory: borrowing FileDescriptor
   ) throws(Errno) {
-    _ = try check(unsafe clinux_rename(folder.rawValue, source, target))
+    _ = try check(unsafe clinux_rename(directory.rawValue, source, target))
   }
 
-  public static func remove(_ path: String, in folder: borrowing FileDescriptor) throws(Errno) {
-    _ = try check(unsafe clinux_unlink(folder.rawValue, path, 0))
+  public static func remove(_ path: String, in directory: borrowing FileDescriptor) throws(Errno) {
+    _ = try check(unsafe clinux_unlink(directory.rawValue, path, 0))
   }
 
-  public static func makeFolder(
-    _ path: String, in folder: borrowing FileDescriptor, mode: UInt32 = 0o700
+  public static func makeDirectory(
+    _ path: String, in directory: borrowing FileDescriptor, mode: UInt32 = 0o700
   ) throws(Errno) {
-    _ = try check(unsafe clinux_mkdir(folder.rawValue, path, mode))
+    _ = try check(unsafe clinux_mkdir(directory.rawValue, path, mode))
   }
 
   public static func remove(_ path: String) throws(Errno) {
     _ = try check(unsafe clinux_unlink(clinux_at_cwd, path, 0))
   }
 
-  /// The folder must be empty.
-  public static func removeFolder(_ path: String) throws(Errno) {
+  /// Removes a directory, which must be empty.
+  public static func removeDirectory(_ path: String) throws(Errno) {
     _ = try check(unsafe clinux_unlink(clinux_at_cwd, path, 1))
   }
 
-  /// Removes a file or a folder with all below it; links are removed, not followed. Nothing there
-  /// is no error.
+  /// Removes a file or a directory recursively. Links are removed, not followed. A missing path is
+  /// not an error.
   public static func removeTree(_ path: String) throws(Errno) {
     do {
-      guard try status(path, followLinks: false).kind == .folder else { return try remove(path) }
+      guard try status(path, followLinks: false).kind == .directory else { return try remove(path) }
       for name in try list(path) { try removeTree(path + "/" + name) }
-      try removeFolder(path)
+      try removeDirectory(path)
     } catch {
       guard error == .notFound else { throw error }
     }
   }
 
-  public static func makeFolder(_ path: String, mode: UInt32 = 0o700) throws(Errno) {
+  public static func makeDirectory(_ path: String, mode: UInt32 = 0o700) throws(Errno) {
     _ = try check(unsafe clinux_mkdir(clinux_at_cwd, path, mode))
   }
 
   /// Creates the directory and its parents. It is no error if they exist.
-  public static func makeFolders(_ path: String, mode: UInt32 = 0o700) throws(Errno) {
+  public static func makeDirectories(_ path: String, mode: UInt32 = 0o700) throws(Errno) {
     do {
-      try makeFolder(path, mode: mode)
+      try makeDirectory(path, mode: mode)
     } catch .exists {
-      guard try status(path).kind == .folder else { throw .notFolder }
+      guard try status(path).kind == .directory else { throw .notDirectory }
     } catch .notFound {
-      let parent = folder(of: path)
+      let parent = directory(of: path)
       guard parent != path else { throw .notFound }
-      try makeFolders(parent, mode: mode)
+      try makeDirectories(parent, mode: mode)
       // The directory exists now if `path` ends in a slash, or if another process created it.
-      do { try makeFolder(path, mode: mode) } catch { guard error == .exists else { throw error } }
+      do { try makeDirectory(path, mode: mode) } catch {
+        guard error == .exists else { throw error }
+      }
     }
   }
 
-  /// Names in a folder but `.` and `..`, sorted.
+  /// Returns the sorted names in a directory, without `.` and `..`.
   public static func list(_ path: String) throws(Errno) -> [String] {
     try names(clinux_at_cwd, path)
   }
 
-  /// Names in a folder below another, sorted.
-  public static func list(_ path: String, in folder: borrowing FileDescriptor) throws(Errno)
+  /// Returns the sorted names in a directory whose path is relative to another directory.
+  public static func list(_ path: String, in directory: borrowing FileDescriptor) throws(Errno)
     -> [String]
   {
-    try names(folder.rawValue, path)
+    try names(directory.rawValue, path)
   }
 
   public static func status(_ path: String, followLinks: Bool = true) throws(Errno) -> FileStatus {
@@ -193,7 +197,7 @@ public enum Files {
     return FileStatus(status)
   }
 
-  /// Whether something has that name; false too where the way to it cannot be searched.
+  /// Returns whether the path exists. It is also false if a parent directory cannot be searched.
   public static func exists(_ path: String) -> Bool {
     var status = clinux_status()
     return unsafe clinux_status(clinux_at_cwd, path, 1, &status) == 0
@@ -216,7 +220,7 @@ public enum Files {
     _ = try check(unsafe clinux_symlink(target, clinux_at_cwd, path))
   }
 
-  /// Where a symbolic link points.
+  /// Returns the target of a symbolic link.
   public static func linkTarget(_ path: String) throws(Errno) -> String {
     var buffer = [CChar](repeating: 0, count: 4097)
     // Safety: the call writes at most 4096 bytes; the last stays zero.
@@ -227,22 +231,22 @@ public enum Files {
     return text(ofCString: buffer)
   }
 
-  /// Names made, renamed or removed in the folder are durable when this returns.
-  public static func syncFolder(_ path: String) throws(Errno) {
-    try open(path, [.read, .folder]).sync()
+  /// Makes the entries that were created, renamed or removed in the directory durable.
+  public static func syncDirectory(_ path: String) throws(Errno) {
+    try open(path, [.read, .directory]).sync()
   }
 
-  /// The folder part of a path: `.` where it has none.
-  public static func folder(of path: String) -> String {
-    guard let directory = path.split(atLast: "/")?.before else { return "." }
-    return directory.isEmpty ? "/" : String(directory)
+  /// Returns the directory part of a path, or `.` if it has none.
+  public static func directory(of path: String) -> String {
+    guard let parent = path.split(atLast: "/")?.before else { return "." }
+    return parent.isEmpty ? "/" : String(parent)
   }
 
-  private static func names(_ folder: Int32, _ path: String) throws(Errno) -> [String] {
+  private static func names(_ directory: Int32, _ path: String) throws(Errno) -> [String] {
     var names: [String] = []
     // Safety: `visit` runs only during the call, and the context is the local array.
     let outcome = unsafe withUnsafeMutablePointer(to: &names) { list in
-      unsafe clinux_list(folder, path, list) { context, name in
+      unsafe clinux_list(directory, path, list) { context, name in
         guard let context = unsafe context, let name = unsafe name else { return }
         let list = unsafe context.assumingMemoryBound(to: [String].self)
         unsafe list.pointee.append(String(cString: name))

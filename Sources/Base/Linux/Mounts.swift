@@ -1,6 +1,6 @@
 internal import CLinux
 
-// Safety: the calls read their texts and keep no pointer.
+// Safety: the calls only read their strings and keep no pointer.
 
 /// The mounts of the caller's mount namespace, mount(2).
 public enum Mounts {
@@ -13,9 +13,9 @@ public enum Mounts {
     }
 
     public static let readOnly = Flags(rawValue: 1)
-    public static let noSetUser = Flags(rawValue: 2)
+    public static let noSetUID = Flags(rawValue: 2)
     public static let noDevices = Flags(rawValue: 4)
-    public static let noPrograms = Flags(rawValue: 8)
+    public static let noExec = Flags(rawValue: 8)
     public static let remount = Flags(rawValue: 32)
     public static let bind = Flags(rawValue: 1 << 12)
     public static let recursive = Flags(rawValue: 1 << 14)
@@ -36,21 +36,22 @@ public enum Mounts {
     unsafe clinux_is_mount_point(path) == 1
   }
 
-  /// Detaches every mount that is stacked at the path, with those below it. None is no error.
+  /// Detaches all mounts stacked at the path, and their submounts. Succeeds if there are none.
   public static func detach(_ path: String) throws(Errno) {
     while isMountPoint(path) {
-      // Mounts below a bound folder of the host would otherwise take the host's own with them.
+      // Otherwise, unmounting below a bind-mounted host directory would propagate to the host's
+      // mounts.
       try mount("", at: path, [.makePrivate, .recursive])
       _ = try check(unsafe clinux_unmount(path))
     }
   }
 
-  /// Removes a tree in which something may be mounted. Each mount is detached and never entered, so
-  /// that a bound folder of the host keeps its files. A path that does not exist is no error.
+  /// Removes a tree that may contain mounts. Mounts are detached and never entered, so a
+  /// bind-mounted host directory keeps its files. Succeeds if the path does not exist.
   public static func removeTree(_ path: String) throws(Errno) {
     do throws(Errno) {
       try detach(path)
-      guard try Files.status(path, followLinks: false).kind == .folder else {
+      guard try Files.status(path, followLinks: false).kind == .directory else {
         return try Files.remove(path)
       }
       try DirectoryWalk.visit(path) { entry throws(Errno) in
@@ -60,7 +61,7 @@ public enum Mounts {
           try removeTree(entry.path)
         }
       }
-      try Files.removeFolder(path)
+      try Files.removeDirectory(path)
     } catch {
       guard error == .notFound else { throw error }
     }

@@ -2,7 +2,8 @@ public import APIServerCore
 public import Base
 public import Linux
 
-/// The audit log's lines are appended to this file. Its calls block, so no loop makes them.
+/// The file that audit log lines are appended to. Its methods block, so do not call them on an
+/// event loop.
 ///
 /// Several API servers may share one file, and another program may move it away: it is opened and
 /// locked for each batch of lines.
@@ -12,19 +13,19 @@ public struct AuditFile: Sendable {
 
   private static let standardOutput = "-"
 
-  /// Makes the file and its folder, if they are missing. The path `-` is the standard output.
+  /// Creates the file and its directory if they are missing. The path `-` means standard output.
   public init(path: String, _ rotation: AuditRotation) throws(Errno) {
     self.path = path
     self.rotation = rotation
     guard path != Self.standardOutput else { return }
-    try Files.makeFolders(folder)
+    try Files.makeDirectories(directory)
     try open().close()
   }
 
-  private var folder: String { Files.folder(of: path) }
+  private var directory: String { Files.directory(of: path) }
   private var name: String { String(path.split(byte: "/").last ?? "") }
 
-  /// Appends whole lines, and sets the file aside whenever the next one does not fit.
+  /// Appends complete lines, and rotates the file whenever the next line does not fit.
   public func append(_ lines: [Bytes]) throws(Errno) {
     guard path != Self.standardOutput else {
       return try StandardStream.output.write(Bytes(joining: lines))
@@ -34,9 +35,9 @@ public struct AuditFile: Sendable {
       let file = try openReplacingForeignFile()
       try file.lock()
       let status = try file.status()
-      // A pipe or a device takes everything.
+      // A pipe or a device has no size limit.
       guard status.kind == .file else { return try file.write(Bytes(joining: Array(rest))) }
-      // Another server may have set the file aside while this one waited for the lock.
+      // Another server may have rotated the file while this one waited for the lock.
       guard Files.exists(path), try Files.status(path).inode == status.inode else { continue }
       var size = status.size
       let fitting = rest.prefix { line in
@@ -46,12 +47,12 @@ public struct AuditFile: Sendable {
       do throws(Errno) {
         try file.write(Bytes(joining: Array(fitting)))
       } catch {
-        // Half a line would spoil the next one too, once the disk has room again.
+        // A partial line would corrupt the next line once the disk has free space again.
         try file.truncate(to: status.size)
         throw error
       }
       rest = rest.dropFirst(fitting.count)
-      if !rest.isEmpty { try setAside() }
+      if !rest.isEmpty { try rotate() }
       try file.close()
     }
   }
@@ -65,19 +66,19 @@ public struct AuditFile: Sendable {
     do throws(Errno) {
       return try open()
     } catch .accessDenied where (try? Files.status(path).kind) == .file {
-      try setAside()
+      try rotate()
       return try open()
     }
   }
 
-  private func setAside() throws(Errno) {
+  private func rotate() throws(Errno) {
     var time = Machine.wallTime()
-    while Files.exists("\(folder)/\(AuditRotation.backup(of: name, at: time))") {
+    while Files.exists("\(directory)/\(AuditRotation.backup(of: name, at: time))") {
       time = WallTime(milliseconds: time.milliseconds + 1)
     }
-    try Files.rename(path, to: "\(folder)/\(AuditRotation.backup(of: name, at: time))")
-    for old in rotation.expired(of: name, among: try Files.list(folder), at: time) {
-      try Files.removeTree("\(folder)/\(old)")
+    try Files.rename(path, to: "\(directory)/\(AuditRotation.backup(of: name, at: time))")
+    for old in rotation.expired(of: name, among: try Files.list(directory), at: time) {
+      try Files.removeTree("\(directory)/\(old)")
     }
   }
 }

@@ -3,10 +3,10 @@ import Base
 import EventLoop
 import Linux
 
-/// Hands audit events to a thread of their own, which encodes and writes them batch by batch.
+/// Passes audit events to a dedicated thread, which encodes and writes them in batches.
 ///
-/// The loop never waits for the disk. Events that find the backlog full are lost, counted and
-/// warned of. Every verb is for the loop's thread.
+/// The loop never waits for the disk. If the backlog is full, events are dropped and counted, and a
+/// warning is logged. Call all methods on the loop's thread.
 final class AuditLog {
   private static let backlogBytesMax = 64 << 20
 
@@ -14,12 +14,12 @@ final class AuditLog {
   private let writer: WorkerPool
   private let loop: EventLoop
   private let logger: Logger
-  private let made: Counter
-  private let lost: Counter
+  private let eventCounter: Counter
+  private let droppedCounter: Counter
   private var backlog: [AuditEvent] = []
   private var backlogBytes = 0
   private var isWriting = false
-  /// The last warning is not repeated until a batch has been written without a loss.
+  /// Suppresses repeated warnings until a batch has been written without dropping events.
   private var isFailing = false
   private var hasOverflowed = false
 
@@ -30,22 +30,22 @@ final class AuditLog {
     self.loop = loop
     self.logger = logger
     writer = try WorkerPool(threads: 1)
-    made = registry.counter(
+    eventCounter = registry.counter(
       "apiserver_audit_event_total", help: "Number of audit events generated.")
-    lost = registry.counter(
+    droppedCounter = registry.counter(
       "apiserver_audit_error_total", help: "Number of audit events that could not be written.",
       labels: ["plugin": "log"])
   }
 
-  /// Every event has been written, or lost.
+  /// Whether every event has been written or dropped.
   var isIdle: Bool { !isWriting }
 
   func append(_ events: [AuditEvent]) {
-    made.increment(by: UInt64(events.count))
+    eventCounter.increment(by: UInt64(events.count))
     for event in events {
       guard backlogBytes < Self.backlogBytesMax else {
         hasOverflowed = true
-        lose(1, "the write buffer is full because the disk is too slow")
+        recordDropped(1, "the write buffer is full because the disk is too slow")
         continue
       }
       backlog.append(event)
@@ -63,14 +63,14 @@ final class AuditLog {
       return nil
     } completion: { [self] failure in
       isWriting = false
-      if let failure { lose(batch.count, "\(failure)") } else { isFailing = hasOverflowed }
+      if let failure { recordDropped(batch.count, "\(failure)") } else { isFailing = hasOverflowed }
       if !isFailing { ProcessProblems.set([], of: "audit") }
       write()
     }
   }
 
-  private func lose(_ count: Int, _ reason: String) {
-    lost.increment(by: UInt64(count))
+  private func recordDropped(_ count: Int, _ reason: String) {
+    droppedCounter.increment(by: UInt64(count))
     if !isFailing {
       logger.warn(
         "failed to write to the audit log; audit events are being dropped", ["reason": reason])

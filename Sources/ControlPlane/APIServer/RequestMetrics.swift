@@ -5,10 +5,10 @@ import HTTP
 import Linux
 import Objects
 
-/// What an API server counts of its requests, under kube-apiserver's names
+/// The request metrics of an API server, with kube-apiserver's names
 /// (apiserver/pkg/endpoints/metrics).
 ///
-/// On the loop's thread only; the registry renders anywhere.
+/// Use it only on the loop's thread. The registry can be rendered on any thread.
 final class RequestMetrics {
   private let registry: MetricsRegistry
   private var series: [Key: Series] = [:]
@@ -19,8 +19,8 @@ final class RequestMetrics {
   /// Returns the custom resource that a request names, if it is served now.
   var customResource: (RequestInfo.ResourceRequest) -> Resource? = { _ in nil }
 
-  /// Of one request, as it is when its answer ends.
-  struct Facts {
+  /// The attributes of one request at the end of its response.
+  struct Sample {
     let method: String
     let info: RequestInfo?
     let status: StatusCode
@@ -28,18 +28,18 @@ final class RequestMetrics {
     let isStreaming: Bool
   }
 
-  /// What requests under the same labels have in common: only names that the API has, for what
-  /// clients make up must not fill the memory.
+  /// The label values of a series. Only names that the API defines are used, so that clients cannot
+  /// exhaust memory with arbitrary names.
   private struct Key: Hashable {
     let verb: RequestInfo.Verb?
-    /// It is nil for a path without a resource, and for a resource that is not served.
+    /// Nil for a non-resource path, and for a resource that is not served.
     let resource: ResourceName?
     let subresource: String
-    /// It is nil for a path without a resource.
+    /// Nil for a non-resource path.
     let scope: Scope?
   }
 
-  /// Kubernetes' objectives allow a request more time the more objects it may concern.
+  /// The scope of a request. Kubernetes' SLOs allow more time for a wider scope.
   private enum Scope: String {
     case resource, namespace, cluster
 
@@ -50,12 +50,12 @@ final class RequestMetrics {
   }
 
   private enum ResourceName: Hashable {
-    /// A resource that is built in lives as long as the process, and this is cheaper to hash.
+    /// Built-in resources exist until the process exits, and an identifier is cheaper to hash.
     case builtIn(ObjectIdentifier)
     case custom(group: String, version: String, plural: String)
   }
 
-  /// What is counted under the same labels, made when it is first needed.
+  /// The metrics for one set of labels, created on first use.
   private final class Series {
     let verb: String
     let group: String
@@ -78,7 +78,8 @@ final class RequestMetrics {
     }
   }
 
-  /// kube-apiserver's, with finer ones below its lowest, which would hold nearly all of ours.
+  /// kube-apiserver's buckets, plus finer ones below its lowest, which would contain nearly all
+  /// requests.
   private static let bounds =
     [0.0005, 0.001, 0.0025]
     + [
@@ -86,7 +87,7 @@ final class RequestMetrics {
       45, 60,
     ]
 
-  /// The objectives are 1, 5 and 30 seconds, so rules ask for these very buckets.
+  /// The SLOs are 1, 5 and 30 seconds, so Prometheus rules query exactly these buckets.
   private static let indicatorBounds = [0.001, 0.005, 0.025, 0.1, 0.4, 1, 5, 30]
 
   init(_ registry: MetricsRegistry) {
@@ -102,51 +103,51 @@ final class RequestMetrics {
       help: "Gauge of all active long-running apiserver requests: watches, logs and streams.")
   }
 
-  func arrived(_ method: String) { count(method, 1) }
+  func recordArrival(_ method: String) { adjustInFlight(method, 1) }
 
-  /// From now on it is one of those that last.
-  func streaming(_ facts: Facts) {
-    count(facts.method, -1)
+  /// Counts the request as long-running from now on.
+  func recordStreaming(_ sample: Sample) {
+    adjustInFlight(sample.method, -1)
     longRunningCount += 1
     longRunning.set(longRunningCount)
   }
 
-  /// The answer is whole, or the client is gone.
-  func answered(_ facts: Facts) {
-    if facts.isStreaming {
+  /// Records a request whose response is complete or whose client has disconnected.
+  func recordFinished(_ sample: Sample) {
+    if sample.isStreaming {
       longRunningCount -= 1
       longRunning.set(longRunningCount)
     } else {
-      count(facts.method, -1)
+      adjustInFlight(sample.method, -1)
     }
-    let series = series(facts)
-    counter(series, facts.status.rawValue).increment()
-    // What lasts as long as the client likes would say nothing.
-    guard !facts.isStreaming else { return }
-    let elapsed = Machine.now() - facts.arrived
+    let series = series(sample)
+    counter(series, sample.status.rawValue).increment()
+    // The duration of a stream depends on the client, so it is not recorded.
+    guard !sample.isStreaming else { return }
+    let elapsed = Machine.now() - sample.arrived
     duration(series).observe(elapsed)
     indicator(series).observe(elapsed)
   }
 
-  private func count(_ method: String, _ change: Int) {
+  private func adjustInFlight(_ method: String, _ change: Int) {
     let kind = method == "GET" || method == "HEAD" ? 0 : 1
     inFlightCounts[kind] += change
     inFlight[kind].set(inFlightCounts[kind])
   }
 
-  private func series(_ facts: Facts) -> Series {
-    let request = facts.info?.resource
+  private func series(_ sample: Sample) -> Series {
+    let request = sample.info?.resource
     let resource = request.flatMap(name)
     let subresource = resource == nil ? "" : request?.subresource ?? ""
     let key = Key(
-      verb: facts.info?.verb, resource: resource,
+      verb: sample.info?.verb, resource: resource,
       subresource: subresource.isEmpty || Self.subresources.contains(subresource)
         ? subresource : "",
-      scope: request.map { Scope($0, verb: facts.info?.verb) })
+      scope: request.map { Scope($0, verb: sample.info?.verb) })
     if let known = series[key] { return known }
-    let made = Series(key, request)
-    series[key] = made
-    return made
+    let created = Series(key, request)
+    series[key] = created
+    return created
   }
 
   private func name(of request: RequestInfo.ResourceRequest) -> ResourceName? {

@@ -6,13 +6,13 @@ import Objects
 import ReconcilerKit
 import ReconcilerRuntimeCore
 
-/// The way of a request: who asks, may they, what is done about it.
+/// Request processing: authentication, authorization and handling.
 extension APICore {
-  /// Txns of one request that may be refused because something else changed meanwhile. Each refusal
-  /// means that somebody else's write was taken, so that the store as a whole goes on.
-  private static let refusalsMax = 100
+  /// The maximum number of Txn conflicts for one request. Each conflict means that another write
+  /// succeeded, so the store as a whole makes progress.
+  private static let conflictsMax = 100
 
-  mutating func begin(_ id: RequestID, _ request: APIRequest) {
+  mutating func startRequest(_ id: RequestID, _ request: APIRequest) {
     guard let info = request.info else {
       return respond(id, APIStatus.noSuchPath.response)
     }
@@ -24,19 +24,19 @@ extension APICore {
     advance(Exchange(id: id, request: request, info: info, arrived: now))
   }
 
-  mutating func forget(_ id: RequestID) {
+  mutating func removeRequest(_ id: RequestID) {
     exchanges[id] = nil
     if !waiting.isEmpty { waiting[id] = nil }
-    if !lingering.isEmpty { lingering[id] = nil }
+    if !waitDeadlines.isEmpty { waitDeadlines[id] = nil }
   }
 
   mutating func respond(_ id: RequestID, _ response: APIResponse) {
     let warnings = exchanges[id]?.warnings ?? []
-    forget(id)
+    removeRequest(id)
     finish(id, response, warnings)
   }
 
-  /// The request is in no table any more.
+  /// Sends the response for a request that has already been removed from all tables.
   private mutating func finish(_ id: RequestID, _ response: APIResponse, _ warnings: [String]) {
     guard !warnings.isEmpty else { return emit(.respond(id, response)) }
     var response = response
@@ -44,19 +44,19 @@ extension APICore {
     emit(.respond(id, response))
   }
 
-  /// Asks the handlers what is to be done now, and does it.
+  /// Runs the handlers for the request and performs the action that they return.
   mutating func advance(_ id: RequestID) {
-    // Taken out, for a copy would cost as much as many a handler.
+    // Removing the exchange avoids a copy, which would cost as much as many handlers do.
     guard let exchange = exchanges.removeValue(forKey: id) else { return }
     advance(exchange)
   }
 
-  /// The exchange has been taken out of the table.
-  private mutating func advance(_ taken: consuming Exchange) {
-    var exchange = taken
+  /// The caller must have removed the exchange from `exchanges`.
+  private mutating func advance(_ removed: consuming Exchange) {
+    var exchange = removed
     let id = exchange.id
     crashContext.set(exchange.request.method, exchange.info.target.path)
-    let verdict: Verdict
+    let verdict: HandlerAction
     do throws(APIStatus) {
       guard let decided = try decide(&exchange) else {
         exchanges[id] = exchange
@@ -64,7 +64,7 @@ extension APICore {
       }
       verdict = decided
     } catch {
-      // What a view refuses that is older than the request may be right in the store.
+      // A request rejected by a stale cache may be valid against the store.
       if exchange.isFresh || RequestHandling.isFinal(error) {
         return finish(id, error.response, exchange.warnings)
       }
@@ -75,55 +75,55 @@ extension APICore {
       return finish(id, response, exchange.warnings)
     }
     exchanges[id] = exchange
-    carryOut(verdict, id)
+    perform(verdict, id)
   }
 
   /// Returns nil for a request that waits for a seat, or for a slice of the server's time.
-  private mutating func decide(_ exchange: inout Exchange) throws(APIStatus) -> Verdict? {
-    let serving = Serving(
+  private mutating func decide(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction? {
+    let serving = ServerContext(
       view: cache.view, revision: cache.revision, isReady: isReady,
       settings: configuration.settings, now: now.wall,
       instant: now.instant, access: access, tokens: tokens, issuerKeys: issuerKeys,
       labels: cache.labels, extensions: extensions, unreadable: cache.unreadable)
-    defer { audit?.note(exchange, access) }
+    defer { audit?.update(exchange, access) }
     if exchange.user == nil {
-      if let verdict = try Authentication.verdict(&exchange, serving) { return verdict }
+      if let verdict = try RequestAuthentication.verdict(&exchange, serving) { return verdict }
     }
-    guard hasSeatAndTime(&exchange) else { return nil }
+    guard acquireSeatAndSlice(&exchange) else { return nil }
     var context = PlanContext(now: now.wall, random: PRNG(seed: random.next()))
     return try RequestHandling.verdict(&exchange, serving, &context)
   }
 
-  private mutating func carryOut(_ verdict: Verdict, _ id: RequestID) {
-    if verdict.givesSeatBack { flows.release(id) }
+  private mutating func perform(_ verdict: HandlerAction, _ id: RequestID) {
+    if verdict.releasesSeat { flows.release(id) }
     switch verdict {
     case .respond(let response): respond(id, response)
     case .refresh:
-      wantFreshness.append(id)
-      readFreshness()
+      awaitingFreshness.append(id)
+      requestStoreRevision()
     case .wait(let revision): wait(id, for: revision)
-    case .linger(let revision, let until):
+    case .waitUntil(let revision, let until):
       waiting[id] = revision
-      lingering[id] = until
-    case .commit(let commit): if takeTurn(id, commit) { send(commit, id) }
+      waitDeadlines[id] = until
+    case .commit(let commit): if acquireWriteSlot(id, commit) { send(commit, id) }
     case .read(let request): call(.range(request), for: .read(id))
-    case .ask(let question):
-      exchanges[id]?.asked = question
-      exchanges[id]?.answer = nil
-      emit(.ask(id, question))
+    case .callShell(let shellRequest):
+      exchanges[id]?.pendingShellRequest = shellRequest
+      exchanges[id]?.lastResult = nil
+      emit(.callShell(id, shellRequest))
     case .awaitKeys: issuerKeys?.wait(id)
-    case .select(let selection): goOn(selecting: selection, id)
-    case .watch(let plan) where cache.isPastUnread && !hub.canBegin(plan, in: cache):
-      wantPast.append(id)
+    case .select(let selection): requeue(selecting: selection, id)
+    case .watch(let plan) where cache.isBackfilling && !hub.canStart(plan, in: cache):
+      awaitingBackfill.append(id)
     case .watch(var plan):
       plan.warnings = exchanges[id]?.warnings ?? []
-      forget(id)
+      removeRequest(id)
       emit(hub.open(id, plan, in: cache, now: now))
-      // A server that stops has told its watches so already.
+      // A server that is shutting down has already stopped its other watches.
       if isStopping { emit(hub.stop()) }
     case .list(var stream):
       stream.warnings = exchanges[id]?.warnings ?? []
-      forget(id)
+      removeRequest(id)
       lists.open(id, stream, flows.claim(of: id))
       sendSlice(of: id)
     case .forward(let request):
@@ -145,64 +145,67 @@ extension APICore {
   private mutating func wait(_ id: RequestID, for revision: Int64) {
     guard revision > cache.revision else { return advance(id) }
     waiting[id] = revision
-    cache.want(revision)
+    cache.requestRevision(revision)
   }
 
-  /// The shell has answered what was asked for a request.
-  mutating func answered(_ id: RequestID, _ answer: ShellResponse) {
-    if let errand = errands.removeValue(forKey: id) { return answered(errand, answer) }
-    guard let asked = exchanges[id]?.asked else { return }
-    if case .verify(let token) = asked, case .verified(let claims?) = answer {
+  /// Handles the shell's response to a call made for a request.
+  mutating func handleResponse(_ id: RequestID, _ result: ShellResponse) {
+    if let internalRequest = internalRequests.removeValue(forKey: id) {
+      return handleResponse(internalRequest, result)
+    }
+    guard let pending = exchanges[id]?.pendingShellRequest else { return }
+    if case .verify(let token) = pending, case .verified(let claims?) = result {
       tokens.put(token, claims: claims, now: now.instant)
     }
-    if case .check(let token, let keys) = asked, case .verified(let claims?) = answer {
+    if case .check(let token, let keys) = pending, case .verified(let claims?) = result {
       issuerKeys?.put(token, claims: claims, signedByOneOf: keys)
     }
-    exchanges[id]?.answer = .shell(answer)
+    exchanges[id]?.lastResult = .shell(result)
     advance(id)
   }
 
   // MARK: - Freshness
 
-  /// Any linearizable read tells the store's revision, and that it answers; this key is nobody's.
+  /// A linearizable read that returns the store's revision and shows that it is available. The key
+  /// is unused.
   static let probe = RangeRequest(key: "/registry/health", limit: 1)
 
-  /// One linearizable read serves every request that came before it: at most one is under way.
-  private mutating func readFreshness() {
-    guard !isFreshnessAsked, !wantFreshness.isEmpty else { return }
-    isFreshnessAsked = true
-    call(.range(Self.probe), for: .freshness(wantFreshness))
-    wantFreshness.removeAll()
+  /// Starts one linearizable read for all requests that are waiting. At most one is in flight.
+  private mutating func requestStoreRevision() {
+    guard !isFreshnessReadInFlight, !awaitingFreshness.isEmpty else { return }
+    isFreshnessReadInFlight = true
+    call(.range(Self.probe), for: .freshness(awaitingFreshness))
+    awaitingFreshness.removeAll()
   }
 
-  mutating func readFresh(_ ids: [RequestID], _ answer: StoreResult) {
-    isFreshnessAsked = false
-    switch answer {
+  mutating func handleStoreRevision(_ ids: [RequestID], _ result: StoreResult) {
+    isFreshnessReadInFlight = false
+    switch result {
     case .range(let response):
-      for id in ids { know(response.header?.revision ?? 0, id) }
-    case .refused(let status):
+      for id in ids { setStoreRevision(response.header?.revision ?? 0, id) }
+    case .rejected(let status):
       for id in ids where isOpen(id) { respond(id, Self.status(of: status).response) }
     case .unknown:
-      // A read may be asked again; the request's own time-out ends it.
-      wantFreshness += ids.filter(isOpen)
+      // Retrying a read is safe. The request's own timeout limits the retries.
+      awaitingFreshness += ids.filter(isOpen)
     case .txn, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
       preconditionFailure("a range is answered by a range")
     }
-    readFreshness()
+    requestStoreRevision()
   }
 
-  private mutating func know(_ revision: Int64, _ id: RequestID) {
+  private mutating func setStoreRevision(_ revision: Int64, _ id: RequestID) {
     guard var exchange = exchanges.removeValue(forKey: id) else { return }
     exchange.storeRevision = revision
     if revision <= cache.revision {
       exchange.isFresh = true
       return advance(exchange)
     }
-    if exchange.isGlancing {
-      exchange.isGlancing = false
+    if exchange.waitsBriefly {
+      exchange.waitsBriefly = false
       exchanges[id] = exchange
       waiting[id] = revision
-      glancing.append(id)
+      briefWaiters.append(id)
     } else {
       exchange.isFresh = true
       exchanges[id] = exchange
@@ -210,72 +213,73 @@ extension APICore {
     }
   }
 
-  /// Those whom the changes of this step did not help go on without them.
-  mutating func endGlances() {
-    guard !glancing.isEmpty else { return }
-    let ids = glancing
-    glancing = []
+  /// Resumes the requests that waited only for this step's changes and are still waiting.
+  mutating func resumeBriefWaiters() {
+    guard !briefWaiters.isEmpty else { return }
+    let ids = briefWaiters
+    briefWaiters = []
     for id in ids where waiting.removeValue(forKey: id) != nil { advance(id) }
   }
 
-  mutating func read(_ id: RequestID, _ answer: StoreResult) {
-    switch answer {
+  mutating func handleReadResult(_ id: RequestID, _ result: StoreResult) {
+    switch result {
     case .range(let response):
-      exchanges[id]?.answer = .range(response)
+      exchanges[id]?.lastResult = .range(response)
       advance(id)
-    case .refused(.compacted):
-      exchanges[id]?.answer = .compacted
+    case .rejected(.compacted):
+      exchanges[id]?.lastResult = .compacted
       advance(id)
-    case .refused(let status): unread(id, status.text, Self.status(of: status))
+    case .rejected(let status): handleReadFailure(id, status.text, Self.status(of: status))
     case .unknown:
       let text = "the store did not respond"
-      unread(id, text, APIStatus.timeout(text))
+      handleReadFailure(id, text, APIStatus.timeout(text))
     case .txn, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
       preconditionFailure("a range is answered by a range")
     }
   }
 
-  private mutating func unread(_ id: RequestID, _ reason: String, _ status: APIStatus) {
+  private mutating func handleReadFailure(_ id: RequestID, _ reason: String, _ status: APIStatus) {
     guard let exchange = exchanges[id] else { return }
     guard exchange.probesStore else { return respond(id, status.response) }
-    exchanges[id]?.answer = .storeFailed(reason)
+    exchanges[id]?.lastResult = .storeFailed(reason)
     advance(id)
   }
 
   // MARK: - Commits
 
-  /// Returns false where the request has to wait. It is asked again when its turn has come.
-  private mutating func takeTurn(_ id: RequestID, _ commit: Commit) -> Bool {
+  /// Queues the request behind other writers of the same key. Returns false if it must wait; it is
+  /// resumed when it reaches the front.
+  private mutating func acquireWriteSlot(_ id: RequestID, _ commit: PendingCommit) -> Bool {
     var contended = commit.contendedKey
     // Repeated conflicts show that many requests write the same object.
-    if contended == nil, case .respond = commit.then, exchanges[id]?.refusals ?? 0 >= 2 {
+    if contended == nil, case .respond = commit.then, exchanges[id]?.conflictCount ?? 0 >= 2 {
       contended = commit.transaction.writes.first?.key
     }
     guard let key = contended?.bytes else { return true }
-    if turns[key]?.first != id { turns[key, default: Deque()].append(id) }
-    return turns[key]?.first == id
+    if writeQueues[key]?.first != id { writeQueues[key, default: Deque()].append(id) }
+    return writeQueues[key]?.first == id
   }
 
   /// Resumes the next request of each queue whose first one has finished.
-  mutating func passTurn() {
-    guard !turns.isEmpty else { return }
-    for key in turns.filter({ $0.value.first.map(isOpen) != true }).keys.sorted() {
-      while let first = turns[key]?.first, !isOpen(first) {
-        _ = turns[key]?.popFirst()
-        if let next = turns[key]?.first { advance(next) }
+  mutating func resumeQueuedWriters() {
+    guard !writeQueues.isEmpty else { return }
+    for key in writeQueues.filter({ $0.value.first.map(isOpen) != true }).keys.sorted() {
+      while let first = writeQueues[key]?.first, !isOpen(first) {
+        _ = writeQueues[key]?.popFirst()
+        if let next = writeQueues[key]?.first { advance(next) }
       }
-      if turns[key]?.isEmpty == true { turns[key] = nil }
+      if writeQueues[key]?.isEmpty == true { writeQueues[key] = nil }
     }
   }
 
-  private mutating func send(_ commit: Commit, _ id: RequestID) {
+  private mutating func send(_ commit: PendingCommit, _ id: RequestID) {
     let needsLease = commit.transaction.writes.contains { write in
       if case .putEvent = write { true } else { false }
     }
     var lease: Int64 = 0
     if needsLease {
       guard let held = eventLease.use(now: now.instant) else {
-        wantEventLease.append((id, commit))
+        awaitingEventLease.append((id, commit))
         return
       }
       lease = held
@@ -287,17 +291,20 @@ extension APICore {
     call(.txn(request), for: .commit(id, commit, ticket))
   }
 
-  mutating func committed(_ id: RequestID, _ commit: Commit, _ answer: StoreResult) {
+  mutating func handleCommitResult(_ id: RequestID, _ commit: PendingCommit, _ result: StoreResult)
+  {
     guard let exchange = exchanges[id] else { return }
     crashContext.set(exchange.request.method, exchange.info.target.path)
-    switch answer {
+    switch result {
     case .txn(let response):
       let revision = response.header?.revision ?? 0
       guard response.succeeded else {
-        exchanges[id]?.refusals += 1
+        exchanges[id]?.conflictCount += 1
         // Every write in a namespace may change its quota: only the request timeout applies then.
-        let writesQuota = commit.transaction.written.contains { $0.key.kind == .resourceQuota }
-        guard exchange.refusals < Self.refusalsMax || writesQuota else {
+        let writesQuota = commit.transaction.writtenObjects.contains {
+          $0.key.kind == .resourceQuota
+        }
+        guard exchange.conflictCount < Self.conflictsMax || writesQuota else {
           return respond(
             id, APIStatus.timeout("too many concurrent updates to the object").response)
         }
@@ -305,12 +312,12 @@ extension APICore {
       }
       switch commit.then {
       case .respond(let make): respond(id, make(revision))
-      case .askAgain:
-        exchanges[id]?.answer = .committed(revision)
-        exchanges[id]?.refusals = 0
+      case .rerunHandler:
+        exchanges[id]?.lastResult = .committed(revision)
+        exchanges[id]?.conflictCount = 0
         wait(id, for: revision)
       }
-    case .refused(let status): respond(id, Self.status(of: status).response)
+    case .rejected(let status): respond(id, Self.status(of: status).response)
     case .unknown:
       respond(
         id,
@@ -322,22 +329,24 @@ extension APICore {
   }
 
   mutating func renewEventLease() {
-    guard !wantEventLease.isEmpty, let due = eventLease.callDue(now: now.instant) else { return }
+    guard !awaitingEventLease.isEmpty, let due = eventLease.grantRequest(now: now.instant) else {
+      return
+    }
     call(due, for: .eventLease)
   }
 
-  mutating func grantedEventLease(_ answer: StoreResult) {
-    if case .leaseGrant(let granted) = answer {
+  mutating func handleEventLeaseResult(_ result: StoreResult) {
+    if case .leaseGrant(let granted) = result {
       eventLease.granted(granted.id, now: now.instant)
     } else {
-      eventLease.notGranted(now: now.instant, random: &random)
+      eventLease.grantFailed(now: now.instant, random: &random)
     }
-    let commits = wantEventLease
-    wantEventLease = []
+    let commits = awaitingEventLease
+    awaitingEventLease = []
     for (id, commit) in commits where exchanges[id] != nil { send(commit, id) }
   }
 
-  /// What the store certainly has not done, and why, for a client.
+  /// Converts a definite rejection by the store to a status for the client.
   private static func status(of status: EtcdStatus) -> APIStatus {
     if status == .requestTooLarge || status.text.hasPrefix("grpc: received message larger") {
       return APIStatus(

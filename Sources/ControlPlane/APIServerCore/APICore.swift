@@ -4,30 +4,30 @@ public import HTTP
 import Objects
 import ReconcilerRuntimeCore
 
-/// One API server minus its sockets: a value that takes requests and the store's events, and
-/// answers with effects.
+/// An API server without I/O: a value that receives requests and store events, and returns effects.
 ///
-///     request --> who asks --> a seat --> may they --> handler --verdict--> respond | commit | ...
-///                                           ^ asked again when what it waited for has come
-///     store --> one informer of /registry/ --> view --> handlers, watches
+///     request --> authenticate --> flow control --> authorize --> handler --> respond | commit | ...
+///                                                                    ^ runs again after each wait
+///     store --> one informer for /registry/ --> view --> handlers, watches
 ///
-/// Stateless over the store: any number run beside each other. `APIServer` runs it on real
-/// connections.
+/// All persistent state is in the store, so any number of API servers can run side by side.
+/// `APIServer` runs the core on real connections.
 public struct APICore: Core, Sendable {
   public struct Configuration: Sendable {
-    /// Seeds names and uids of what is created.
+    /// The seed for generated names and UIDs.
     public var entropy: UInt64
-    /// From a request's arrival to its answer; watches and forwarded requests have their own times.
+    /// The time limit from a request's arrival to its response. Watches and forwarded requests have
+    /// their own limits.
     public var requestTimeout = Duration.seconds(60)
-    /// How long a client of a watch or a long list may take nothing while more is held for it.
+    /// How long the client of a watch or a streamed list may read nothing while data is pending.
     public var stallTimeout = Duration.seconds(30)
-    /// The priority levels share this many seats, see `FlowControl`. It is at least 1.
+    /// The number of seats that the priority levels share, at least 1. See `FlowControl`.
     public var seats = 600
     /// Without a policy, nothing is logged.
     public var auditPolicy: AuditPolicy?
     public var settings: APISettings
-    /// What is kept of past changes for watches.
-    var cacheLimits = ObjectCache.Limits()
+    /// The limits of the change history that is retained for watches.
+    var cacheLimits = WatchCache.Limits()
 
     public init(entropy: UInt64, settings: APISettings = APISettings()) {
       self.entropy = entropy
@@ -36,73 +36,73 @@ public struct APICore: Core, Sendable {
   }
 
   public enum Event: CoreEvent, Sendable {
-    /// First and once.
+    /// The first event. It is sent only once.
     case start
-    /// Behind a reference, as it is handed on some times.
+    /// Indirect, because the event is copied several times.
     indirect case request(RequestID, APIRequest)
-    /// The client is gone, or its stream was reset: nothing can be sent on it any more.
+    /// The client has disconnected or reset the stream, so nothing more can be sent.
     case closed(RequestID)
-    /// The unsent output of a request passed its high mark: nothing is to be sent before
+    /// The request's unsent output has passed the high-water mark. Nothing may be sent until
     /// `writable`.
     case congested(RequestID)
     case writable(RequestID)
     case store(StoreEvent)
-    case answered(RequestID, ShellResponse)
-    /// The shell tells how far it is with the answer to a request that was handed over to it.
+    case shellResponded(RequestID, ShellResponse)
+    /// The shell's progress with the response to a request that was handed over.
     case relayed(RequestID, RelayProgress)
-    /// The shell has answered a request that it would not read to its end.
-    indirect case turnedAway(APIRequest, APIResponse)
-    /// The answer to `makeObjects`.
-    case made(PageObjects)
+    /// The shell has rejected a request without reading all of it.
+    indirect case rejected(APIRequest, APIResponse)
+    /// The result of `decodeObjects`.
+    case objectsDecoded(PageObjects)
     case tick
-    /// No further requests come; watches end, so that clients go to another API server.
+    /// No more requests will arrive. Watches end, so that clients move to another API server.
     case stop
   }
 
   public enum Effect: Sendable {
     case store(StoreEffect)
-    /// A whole answer: the request's end.
+    /// A complete response, which ends the request.
     case respond(RequestID, APIResponse)
-    /// An answer in parts: a head, bodies, the last of them marked.
+    /// A streamed response: a head, then body chunks, the last of which is marked.
     case head(RequestID, StatusCode, HeaderFields)
     case body(RequestID, Bytes, isLast: Bool)
-    /// The answer is not completed: its stream is reset, so that the client sees that.
+    /// Resets the stream, so that the client sees that the response is incomplete.
     case abort(RequestID)
-    /// Answered exactly once by `answered`, unless the request is closed before.
-    case ask(RequestID, ShellRequest)
-    /// The next effect gives the request to the shell, which adds these fields to its answer.
+    /// The shell responds exactly once with `answered`, unless the request is closed first.
+    case callShell(RequestID, ShellRequest)
+    /// The next effect hands the request to the shell, which adds these fields to its response.
     case handOver(RequestID, HeaderFields)
-    /// The request is the shell's from now on.
+    /// The shell forwards the request to a node agent.
     case forward(RequestID, AgentRequest)
-    /// The request is the shell's from now on, and a pod answers it.
+    /// The shell proxies the request to a pod.
     case proxy(RequestID, ProxyRequest)
-    /// The request is the shell's from now on, and the server of an extension API answers it.
+    /// The shell proxies the request to an extension API server.
     case delegate(RequestID, ExtensionCall)
-    /// The request is the shell's from now on, and the page answers it.
+    /// The shell passes the request to the dashboard.
     indirect case page(RequestID, DashboardRequest)
     /// The shell responds to the request from the cluster history.
     indirect case history(RequestID, HistoryRequest)
-    /// `objects()` is to be called on another thread, and answered by `made`.
-    case makeObjects(ListedPage)
-    /// A `tick` is wanted, at this time at the latest; each step asks anew.
+    /// The shell calls `objects()` on another thread, and responds with `objectsDecoded`.
+    case decodeObjects(ListedPage)
+    /// Requests a `tick` no later than this time. Each step repeats the request.
     case wake(at: Instant)
-    case note(Note)
+    case log(LogMessage)
     /// The events are appended to the audit log, in this order.
     case audit([AuditEvent])
-    /// After `stop`: every request has had its answer.
+    /// Follows `stop` once every request has a response.
     case stopped
   }
 
   public enum RelayProgress: Sendable {
-    case began(StatusCode)
+    case started(StatusCode)
     case ended
   }
 
-  /// What one answer of the store is for.
-  enum Purpose: Sendable {
+  /// The purpose of a pending store call.
+  enum CallPurpose: Sendable {
     case list
     case freshness([RequestID])
-    case commit(RequestID, Commit, WritePipeline.Ticket)
+    case commit(RequestID, PendingCommit, WritePipeline.Ticket)
     case read(RequestID)
     case eventLease
   }
@@ -115,7 +115,7 @@ public struct APICore: Core, Sendable {
   /// The request or key that is being processed, for the log if the process crashes.
   public let crashContext = CrashContext()
   let configuration: Configuration
-  var cache: ObjectCache
+  var cache: WatchCache
   var access = AccessRules()
   var tokens = TokenCache()
   var issuerKeys: IssuerKeys?
@@ -126,45 +126,45 @@ public struct APICore: Core, Sendable {
   var extensions = ExtensionAPIs()
   var audit: AuditTrail?
   var flows: FlowControl
-  /// These requests got no seat in this step, and are still to be told so.
-  var unseated = Deque<RequestID>()
+  /// The requests that flow control rejected in this step and that still need a response.
+  var rejectedByFlowControl = Deque<RequestID>()
   var sharing = TimeSharing()
-  /// This request has just been given a slice of the server's time.
+  /// The request that has just been given a time slice.
   var sliceHolder: RequestID?
-  var errands: [RequestID: InternalRequest] = [:]
-  var ownIDCount: UInt64 = 0
-  var hub = WatchHub()
-  /// Long lists on their way.
+  var internalRequests: [RequestID: InternalRequest] = [:]
+  var internalIDCount: UInt64 = 0
+  var hub = APIWatchHub()
+  /// The large lists that are being streamed.
   var lists = ListStreams()
   private var stalled = StalledResponses()
   var exchanges: [RequestID: Exchange] = [:]
   /// Requests that wait until the view has reached a revision.
   var waiting: [RequestID: Int64] = [:]
-  /// Of those, the ones that wait no longer than until a time.
-  var lingering: [RequestID: Instant] = [:]
-  /// When requests have taken too long, in the order of their arrival; some are answered already.
+  /// The deadlines of the requests in `waiting` that wait only for a limited time.
+  var waitDeadlines: [RequestID: Instant] = [:]
+  /// The request deadlines, in order of arrival. Some of the requests have already finished.
   private var deadlines = Deque<Deadline>()
-  /// Requests for which the next linearizable read is made, while one is under way.
-  var wantFreshness: [RequestID] = []
-  var isFreshnessAsked = false
-  /// Requests that know the store's revision in this step, and whose view lies behind it.
-  var glancing: [RequestID] = []
-  /// Watches that go on from a revision whose changes are still read.
-  var wantPast: [RequestID] = []
-  /// When the past is read although nobody waits for it; nil once it is being read.
-  private var pastDue: Instant?
-  /// The first requests after a start go first.
-  private static let pastDelay = Duration.seconds(1)
-  /// Commits with an event that wait for a lease, in the order of their arrival.
-  var wantEventLease: [(RequestID, Commit)] = []
+  /// The requests that wait for the next linearizable read while one is in flight.
+  var awaitingFreshness: [RequestID] = []
+  var isFreshnessReadInFlight = false
+  /// The requests that learned the store's revision in this step and whose view is behind it.
+  var briefWaiters: [RequestID] = []
+  /// The watches that resume from a revision whose changes are still being loaded.
+  var awaitingBackfill: [RequestID] = []
+  /// When to load the past changes even if no watch needs them. Nil once loading has started.
+  private var backfillDue: Instant?
+  /// Gives priority to the first requests after startup.
+  private static let backfillDelay = Duration.seconds(1)
+  /// The commits that write an Event and wait for a lease, in order of arrival.
+  var awaitingEventLease: [(RequestID, PendingCommit)] = []
   var eventLease = EventLease()
   /// Queues of requests that contend for a key. The first in each commits; the others wait until
   /// it has its response.
-  var turns: [Bytes: Deque<RequestID>] = [:]
+  var writeQueues: [Bytes: Deque<RequestID>] = [:]
   var pipeline = WritePipeline()
-  var purposes: [StoreCallID: Purpose] = [:]
+  var purposes: [StoreCallID: CallPurpose] = [:]
   var random: PRNG
-  /// The moment of the step under way.
+  /// The time of the current step.
   var now = Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
   var isStopping = false
   private var nextNumber: UInt64 = 0
@@ -172,7 +172,7 @@ public struct APICore: Core, Sendable {
 
   public init(_ configuration: Configuration) {
     self.configuration = configuration
-    cache = ObjectCache(limits: configuration.cacheLimits, crashContext: crashContext)
+    cache = WatchCache(limits: configuration.cacheLimits, crashContext: crashContext)
     random = PRNG(seed: configuration.entropy)
     issuerKeys = configuration.settings.oidc.map(IssuerKeys.init)
     audit = configuration.auditPolicy.map { AuditTrail($0, entropy: ~configuration.entropy) }
@@ -180,47 +180,47 @@ public struct APICore: Core, Sendable {
     flows = FlowControl(seats: configuration.seats, waitMax: configuration.requestTimeout / 4)
   }
 
-  /// Requests without an answer yet, watches among them.
+  /// The number of unfinished requests, including watches.
   public var requestCount: Int { exchanges.count + hub.count + lists.count }
 
-  /// Everything up to it is in the view; 0 before it is filled.
+  /// The revision of the view, or 0 before the initial list.
   public var revision: Int64 { cache.revision }
 
   /// The number of keys under `/registry/` that cannot be decoded.
   public var unreadableKeyCount: Int { cache.unreadable.count }
 
-  /// Watches that are open.
+  /// The number of open watches.
   public var watchCount: Int { hub.count }
 
-  /// The view is filled: requests can be answered.
+  /// Whether the view is populated, so that requests can be served.
   public var isReady: Bool { cache.isReady }
 
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     now = moment
-    tokens.sweep(now.instant)
-    if events.contains(where: \.beginsTurn) {
-      sharing.beginTurn()
+    tokens.removeExpired(now.instant)
+    if events.contains(where: \.startsIteration) {
+      sharing.beginIteration()
       cache.fillLabelIndex()
     }
     defer { crashContext.clear() }
     for event in events {
-      take(event)
+      handle(event)
       crashContext.clear()
     }
-    endGlances()
+    resumeBriefWaiters()
     sweep()
     effects += outgoing
     outgoing.removeAll(keepingCapacity: true)
   }
 
-  private mutating func take(_ event: Event) {
+  private mutating func handle(_ event: Event) {
     switch event {
-    case .start: goOn(cache.beginListing())
+    case .start: perform(cache.beginListing())
     case .request(let id, let request): receive(id, request)
     case .closed(let id):
-      forget(id)
+      removeRequest(id)
       close(id)
-      ended(id)
+      finishRequest(id)
     case .congested(let id):
       stalled.begin(id, until: now.instant + configuration.stallTimeout)
       hub.congested(id)
@@ -229,20 +229,24 @@ public struct APICore: Core, Sendable {
     case .writable(let id):
       stalled.end(id)
       hub.writable(id)
-      if lists.resumes(id) { sharing.add(id, flows.claim(of: id)) }
-    case .store(.answered(let call, let answer)): answered(call, answer)
+      if lists.resume(id) { sharing.add(id, flows.claim(of: id)) }
+    case .store(.completed(let call, let result)): handleStoreResult(call, result)
     case .store(.delivered(let watch, let delivery)):
-      if watch == cache.pastWatch {
-        deliveredPast(delivery)
+      if watch == cache.backfillWatch {
+        handleBackfillDelivery(delivery)
       } else if watch == cache.watch {
-        // Another one was cancelled, and its last deliveries are of no use.
-        goOn(cache.take(delivery, now: now.instant, random: &random))
+        // Late deliveries from any other, cancelled watch are ignored.
+        perform(cache.handle(delivery, now: now.instant, random: &random))
       }
-    case .relayed(let id, let progress): relayed(id, progress)
-    case .turnedAway(let request, let response): turnedAway(request, response)
-    case .answered(let id, let answer):
-      if hub.holds(id) { emit(hub.answered(id, answer)) } else { answered(id, answer) }
-    case .made(let objects): if let movement = cache.take(objects) { follow(movement) }
+    case .relayed(let id, let progress): auditRelayProgress(id, progress)
+    case .rejected(let request, let response): auditRejected(request, response)
+    case .shellResponded(let id, let result):
+      if hub.contains(id) {
+        emit(hub.handleConversionResponse(id, result))
+      } else {
+        handleResponse(id, result)
+      }
+    case .objectsDecoded(let objects): if let update = cache.handle(objects) { startWatch(update) }
     case .tick: break
     case .stop:
       isStopping = true
@@ -254,14 +258,14 @@ public struct APICore: Core, Sendable {
     // The query is left out because it can contain secrets, such as the arguments of `exec`.
     crashContext.set(request.method, request.info?.target.path ?? "")
     deadlines.append(Deadline(at: now.instant + configuration.requestTimeout, id: id))
-    audit?.arrived(id, request, at: now.wall)
-    begin(id, request)
+    audit?.recordArrival(id, request, at: now.wall)
+    startRequest(id, request)
   }
 
-  /// The request has no answer yet. By the key alone: the exchange itself is not copied.
+  /// Whether the request has no response yet. Checks only the key, to avoid copying the exchange.
   func isOpen(_ id: RequestID) -> Bool { exchanges.keys.contains(id) }
 
-  /// What is kept of an answer in parts is dropped.
+  /// Discards the state of a streamed response.
   private mutating func close(_ id: RequestID) {
     stalled.end(id)
     hub.close(id)
@@ -270,13 +274,13 @@ public struct APICore: Core, Sendable {
 
   // MARK: - Effects
 
-  mutating func emit(_ effect: Effect) { outgoing.append(witnessed(effect)) }
+  mutating func emit(_ effect: Effect) { outgoing.append(finalizeResponse(effect)) }
 
   mutating func emit(_ effects: [Effect]) {
     for effect in effects { emit(effect) }
   }
 
-  mutating func call(_ call: StoreCall, for purpose: Purpose) {
+  mutating func call(_ call: StoreCall, for purpose: CallPurpose) {
     nextNumber += 1
     let id = StoreCallID(nextNumber)
     purposes[id] = purpose
@@ -290,14 +294,14 @@ public struct APICore: Core, Sendable {
 
   // MARK: - Time
 
-  /// Ends what took too long, repeats what was refused, and asks to be woken for the rest.
+  /// Ends requests that have timed out, retries failed calls, and schedules the next wake-up.
   private mutating func sweep() {
-    if let pastDue, pastDue <= now.instant || !wantPast.isEmpty { beginPast() }
-    endOverdue()
-    cutOffStalled()
-    for next in cache.due(now.instant) { goOn(next) }
-    runErrands()
-    shareOut()
+    if let backfillDue, backfillDue <= now.instant || !awaitingBackfill.isEmpty { startBackfill() }
+    expireRequests()
+    abortStalled()
+    for next in cache.due(now.instant) { perform(next) }
+    startInternalRequests()
+    dispatchQueued()
     renewEventLease()
     emit(hub.tick(now, in: cache))
     while let id = hub.newlyListing.popFirst() { sharing.add(id, flows.claim(of: id)) }
@@ -314,41 +318,41 @@ public struct APICore: Core, Sendable {
   private var nextDue: Instant? {
     if hub.isDue || sharing.isDue || cache.labels.isDue { return now.instant }
     var earliest = cache.nextDue
-    func take(_ due: Instant?) {
+    func consider(_ due: Instant?) {
       if let due, earliest.map({ due < $0 }) ?? true { earliest = due }
     }
-    take(pastDue)
-    take(hub.nextDue)
-    take(eventLease.nextDue)
-    take(deadlines.first?.at)
-    take(stalled.nextDue)
-    take(flows.nextDue)
+    consider(backfillDue)
+    consider(hub.nextDue)
+    consider(eventLease.nextDeadline)
+    consider(deadlines.first?.at)
+    consider(stalled.nextDue)
+    consider(flows.nextDue)
     if !isStopping {
-      take(issuerKeys?.nextDue)
-      take(extensions.nextDue)
+      consider(issuerKeys?.nextDue)
+      consider(extensions.nextDue)
     }
-    if !lingering.isEmpty { take(lingering.values.min()) }
+    if !waitDeadlines.isEmpty { consider(waitDeadlines.values.min()) }
     return earliest
   }
 
-  private mutating func endOverdue() {
+  private mutating func expireRequests() {
     while let first = deadlines.first, !isOpen(first.id) || first.at <= now.instant {
       _ = deadlines.popFirst()
       guard isOpen(first.id) else { continue }
       respond(
         first.id, APIStatus.timeout("request did not complete within requested timeout").response)
     }
-    guard !lingering.isEmpty else { return }
-    for id in lingering.filter({ $0.value <= now.instant }).keys.sorted() {
-      lingering[id] = nil
+    guard !waitDeadlines.isEmpty else { return }
+    for id in waitDeadlines.filter({ $0.value <= now.instant }).keys.sorted() {
+      waitDeadlines[id] = nil
       waiting[id] = nil
       advance(id)
     }
   }
 
-  /// Its client goes on from where it is, once it reads again.
-  private mutating func cutOffStalled() {
-    for id in stalled.takeDue(now.instant) where hub.holds(id) || lists.holds(id) {
+  /// Aborts stalled streams. Their clients can resume from where they stopped.
+  private mutating func abortStalled() {
+    for id in stalled.removeExpired(now.instant) where hub.contains(id) || lists.contains(id) {
       close(id)
       emit(.abort(id))
     }
@@ -356,100 +360,101 @@ public struct APICore: Core, Sendable {
 
   // MARK: - The view
 
-  private mutating func answered(_ id: StoreCallID, _ answer: StoreResult) {
+  private mutating func handleStoreResult(_ id: StoreCallID, _ result: StoreResult) {
     guard let purpose = purposes.removeValue(forKey: id) else { return }
     switch purpose {
-    case .list: goOn(cache.take(list: answer, now: now.instant, random: &random))
-    case .freshness(let ids): readFresh(ids, answer)
+    case .list: perform(cache.handle(list: result, now: now.instant, random: &random))
+    case .freshness(let ids): handleStoreRevision(ids, result)
     case .commit(let id, let commit, let ticket):
-      pipeline.complete(ticket, with: answer)
-      committed(id, commit, answer)
-    case .read(let id): read(id, answer)
-    case .eventLease: grantedEventLease(answer)
+      pipeline.complete(ticket, with: result)
+      handleCommitResult(id, commit, result)
+    case .read(let id): handleReadResult(id, result)
+    case .eventLease: handleEventLeaseResult(result)
     }
   }
 
-  /// Does what the cache needs, and tells others what it has come to.
-  private mutating func goOn(_ next: ObjectCache.Next?) {
+  /// Performs the cache's next action, and propagates its changes.
+  private mutating func perform(_ next: WatchCache.Action?) {
     switch next {
     case .list(let request, let page):
       call(.range(request), for: .list)
-      if let page { emit(.makeObjects(page)) }
-    case .makeObjects(let page): emit(.makeObjects(page))
-    case .listed(let movement): follow(movement)
-    case .changed(let movement): moved(movement)
+      if let page { emit(.decodeObjects(page)) }
+    case .decodeObjects(let page): emit(.decodeObjects(page))
+    case .listed(let update): startWatch(update)
+    case .changed(let update): handleViewUpdate(update)
     case .requestProgress(let watch): emit(.store(.requestProgress(watch)))
     case nil: break
     }
   }
 
-  /// The view was listed as a whole: from now on the store tells what changes.
-  private mutating func follow(_ movement: ObjectCache.Movement) {
+  /// Starts watching the store after a complete list.
+  private mutating func startWatch(_ update: WatchCache.Update) {
     let watch = watchID()
-    emit(.store(.watch(watch, cache.follow(watch))))
-    // First: a watch that goes on now may need it.
-    expectPast()
-    moved(movement)
+    emit(.store(.watch(watch, cache.startWatch(watch))))
+    // This comes first, because a watch that resumes now may need the past changes.
+    scheduleBackfill()
+    handleViewUpdate(update)
   }
 
-  private mutating func expectPast() {
-    if let watch = cache.pastWatch { emit(.store(.cancelWatch(watch))) }
-    cache.expectPast()
-    pastDue = now.instant + Self.pastDelay
+  private mutating func scheduleBackfill() {
+    if let watch = cache.backfillWatch { emit(.store(.cancelWatch(watch))) }
+    cache.prepareBackfill()
+    backfillDue = now.instant + Self.backfillDelay
   }
 
-  private mutating func beginPast() {
-    pastDue = nil
+  private mutating func startBackfill() {
+    backfillDue = nil
     let watch = watchID()
-    if let request = cache.beginPast(watch) { emit(.store(.watch(watch, request))) }
-    goOnWithPast()
+    if let request = cache.startBackfill(watch) { emit(.store(.watch(watch, request))) }
+    resumeAfterBackfill()
   }
 
-  private mutating func deliveredPast(_ delivery: StoreDelivery) {
-    let (old, next) = (cache.pastWatch, watchID())
-    if let request = cache.take(past: delivery, watch: next, now: now.instant) {
+  private mutating func handleBackfillDelivery(_ delivery: StoreDelivery) {
+    let (old, next) = (cache.backfillWatch, watchID())
+    if let request = cache.handle(past: delivery, watch: next, now: now.instant) {
       emit(.store(.watch(next, request)))
-    } else if let old, case .events = delivery, !cache.isPastUnread {
+    } else if let old, case .events = delivery, !cache.isBackfilling {
       emit(.store(.cancelWatch(old)))
     }
-    goOnWithPast()
+    resumeAfterBackfill()
   }
 
-  /// Watches that waited for the past are told it, or that it is gone.
-  private mutating func goOnWithPast() {
-    guard !cache.isPastUnread else { return }
-    let ids = wantPast
-    wantPast = []
+  /// Resumes the watches that waited for past changes, which are now loaded or compacted.
+  private mutating func resumeAfterBackfill() {
+    guard !cache.isBackfilling else { return }
+    let ids = awaitingBackfill
+    awaitingBackfill = []
     for id in ids where isOpen(id) { advance(id) }
   }
 
-  /// The view has reached another revision: watches and waiting requests go on.
-  private mutating func moved(_ movement: ObjectCache.Movement) {
-    for entry in cache.takeNewlyUnreadable() {
+  /// Resumes watches and waiting requests after the view has reached a new revision.
+  private mutating func handleViewUpdate(_ update: WatchCache.Update) {
+    for entry in cache.drainNewlyUnreadable() {
       let fields = [["key", entry.key.text], ["reason", entry.reason]]
-      emit(.note(Note(isWarning: true, text: "unreadable key in the store", fields: fields)))
+      emit(.log(LogMessage(isWarning: true, text: "unreadable key in the store", fields: fields)))
     }
-    access.take(movement.changes)
-    flows.take(movement.changes, in: cache.view)
-    followExtensions(movement.changes)
-    emit(hub.take(movement, in: cache, now: now))
+    access.apply(update.changes)
+    flows.apply(update.changes, in: cache.view)
+    updateExtensions(update.changes)
+    emit(hub.apply(update, in: cache, now: now))
     guard !waiting.isEmpty else { return }
     let reached = waiting.filter { $0.value <= cache.revision }.keys.sorted()
     for id in reached {
       waiting[id] = nil
-      lingering[id] = nil
+      waitDeadlines[id] = nil
       advance(id)
     }
   }
 }
 
 extension APICore.Event {
-  /// The loop has looked at its sockets before such an event. Others may follow at once from an
-  /// effect, and one slice after the other would then be sent within one turn.
-  fileprivate var beginsTurn: Bool {
+  /// Whether the loop has polled its sockets before this event. Other events can follow directly
+  /// from an effect, so several slices would otherwise be sent in one loop iteration.
+  fileprivate var startsIteration: Bool {
     switch self {
     case .tick, .request, .store: true
-    case .start, .closed, .congested, .writable, .answered, .relayed, .turnedAway, .made, .stop:
+    case .start, .closed, .congested, .writable, .shellResponded, .relayed, .rejected,
+      .objectsDecoded, .stop:
       false
     }
   }

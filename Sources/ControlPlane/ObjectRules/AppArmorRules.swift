@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-extension Admission {
+extension BuiltInAdmission {
   /// Copies a new pod's AppArmor annotations to the containers that have no profile of their own.
   static func copyAppArmorAnnotations(of pod: inout JSONObject) {
     guard !pod.appArmorAnnotations.isEmpty, pod["spec"]?["os"]?["name"] != "windows" else { return }
@@ -26,7 +26,7 @@ extension Admission {
 }
 
 extension Validator {
-  /// Refuses AppArmor annotations of a new pod that would have no effect.
+  /// Rejects AppArmor annotations of a new pod that would have no effect.
   mutating func appArmorAnnotations(of pod: JSONObject) {
     let annotations = pod.appArmorAnnotations
     guard !annotations.isEmpty else { return }
@@ -54,7 +54,7 @@ extension Validator {
     }
   }
 
-  /// Refuses changes of a pod's AppArmor annotations, which its containers would not follow.
+  /// Rejects changes to a pod's AppArmor annotations, because its containers would not follow them.
   mutating func appArmorAnnotations(of pod: JSONObject, replacing old: JSONObject) {
     let changed = (pod.appArmorAnnotations + old.appArmorAnnotations).map(\.name).filter {
       pod["metadata"]?["annotations"]?[$0] != old["metadata"]?["annotations"]?[$0]

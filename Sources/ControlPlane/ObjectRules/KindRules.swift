@@ -3,56 +3,59 @@ public import Objects
 public import ReconcilerKit
 import Schemas
 
-/// What the registry does for a kind beside what it does for all. A kind without a row is kept with
-/// its metadata checked and its fields held against the schema.
+/// The kind-specific defaulting, admission and validation rules of the registry. For a kind without
+/// rules, only the metadata and the schema are validated.
 public struct KindRules: Sendable {
-  /// `metadata.generation` counts the changes of its spec.
+  /// Whether `metadata.generation` counts the changes of the spec.
   public var countsGenerations = false
-  /// What is wrong with a name.
-  var name: @Sendable (String) -> [String] = NameSyntax.subdomainComplaints
-  /// Sets what is absent; the same object again gives the same.
+  /// Returns the validation errors of a name.
+  var name: @Sendable (String) -> [String] = NameSyntax.validateSubdomain
+  /// Sets default values. It is idempotent.
   public var defaults: @Sendable (inout JSONObject) -> Void = { _ in }
-  /// Admission of a new object: adds to it, or refuses it.
+  /// Mutates or rejects a new object.
   public var admission: @Sendable (inout JSONObject) -> Rejection? = { _ in nil }
-  /// Admission of a new object that asks what else there is.
+  /// Mutates or rejects a new object, based on other objects in the cluster.
   public var clusterAdmission: @Sendable (inout JSONObject, ClusterView) -> Rejection? = { _, _ in
     nil
   }
-  /// Adds to a new object what follows from its final form, once webhooks have had their say.
+  /// Adds the fields that derive from a new object's final form, after the mutating webhooks.
   public var completion: @Sendable (inout JSONObject) -> Void = { _ in }
-  /// Makes of an update's object, then the old one with its defaults, what is kept of it.
+  /// Prepares an updated object for storage. The second argument is the old object with defaults
+  /// applied.
   public var beforeUpdate: @Sendable (inout JSONObject, JSONObject) -> Void = { _, _ in }
-  /// Gives a new object the status that it begins with, whatever its writer says.
+  /// Sets the initial status of a new object, replacing any that the client sent.
   public var newStatus: @Sendable (inout JSONObject) -> Void = { _ in }
-  /// What is wrong with the content, beside the metadata.
+  /// Validates everything except the metadata.
   var content: @Sendable (inout Validator, JSONObject) -> Void = { _, _ in }
-  /// What is wrong with a new object only.
+  /// Validates the rules that apply only to a new object.
   var newContent: @Sendable (inout Validator, JSONObject) -> Void = { _, _ in }
-  /// What an update must not change: the new value, then the old one with its defaults.
+  /// Validates an update. The arguments are the new object, and the old one with defaults applied.
   var update: @Sendable (inout Validator, JSONObject, JSONObject) -> Void = { _, _, _ in }
-  /// What is wrong with the status.
+  /// Validates the status.
   var status: @Sendable (inout Validator, JSONObject) -> Void = { _, _ in }
 
   public static subscript(kind: Kind) -> KindRules {
     kind.custom.map { custom($0.version) } ?? table[kind] ?? plain
   }
 
-  /// A custom kind's schema judges its content, and the registry asks that by itself.
+  /// Returns the rules of a custom kind. The registry validates its content against its schema
+  /// separately.
   private static func custom(_ version: DefinedVersion) -> KindRules {
     KindRules(
       countsGenerations: true, defaults: { $0 = version.normalized($0) },
       newStatus: { if version.hasStatus { $0["status"] = nil } })
   }
 
-  /// A status is written by whoever acts on the object, never with it.
+  /// The default rules. A status is written by controllers, never together with a new object.
   private static let plain = KindRules(newStatus: { $0["status"] = nil })
 
-  /// A kind has its row in one of the tables.
-  private static let table = own.merging(core) { row, _ in row }.merging(workloads) { row, _ in row
+  /// The rules of all built-in kinds. Each kind is in only one of the tables.
+  private static let table = primary.merging(core) { row, _ in row }.merging(workloads) { row, _ in
+    row
   }
   .merging(devices) { row, _ in row }
 
-  private static let own: [Kind: KindRules] = [
+  private static let primary: [Kind: KindRules] = [
     .pod: pod, .deployment: deployment, .replicaSet: replicaSet, .namespace: namespace,
     .node: node, .lease: KindRules(content: { $0.lease($1) }),
     .event: KindRules(
@@ -61,8 +64,8 @@ public struct KindRules: Sendable {
   ]
 
   private static let pod = KindRules(
-    countsGenerations: true, defaults: Defaults.pod, admission: Admission.newPod,
-    clusterAdmission: Admission.newPodInCluster,
+    countsGenerations: true, defaults: Defaults.pod, admission: BuiltInAdmission.admitNewPod,
+    clusterAdmission: BuiltInAdmission.admitNewPodWithView,
     newStatus: { $0["status"] = .object(PodDefaults.newStatus(of: $0)) },
     content: { $0.pod($1) },
     newContent: {
@@ -94,13 +97,14 @@ public struct KindRules: Sendable {
     })
 
   private static let namespace = KindRules(
-    name: NameSyntax.labelComplaints, defaults: Defaults.namespaceLabel,
-    admission: Admission.newNamespace,
+    name: NameSyntax.validateLabel, defaults: Defaults.namespaceLabel,
+    admission: BuiltInAdmission.admitNewNamespace,
     newStatus: { $0["status"] = ["phase": "Active"] }, newContent: { $0.namespaceFinalizers($1) })
 
   private static let node = KindRules(
     defaults: { Defaults.edit("spec", of: &$0, Defaults.nodeNetworks) },
-    admission: Admission.newNode, newStatus: Defaults.nodeStatus, content: { $0.node($1) },
+    admission: BuiltInAdmission.admitNewNode, newStatus: Defaults.nodeStatus,
+    content: { $0.node($1) },
     update: { $0.nodeUpdate($1, replacing: $2) },
     status: {
       $0.quantities("capacity", of: $1)

@@ -4,25 +4,25 @@ import NetworkModel
 public import Objects
 public import Schemas
 
-/// Local, indexed copies of the collections that a component's informers follow.
+/// A local, indexed cache of the collections that a component's informers watch.
 ///
-/// Every answer is in the order of the store's keys, so that decisions do not depend on hashing.
+/// Results are sorted by store key, so that decisions do not depend on hash order.
 public struct ClusterView: Sendable {
   private var objects: [StoreKey: StoredObject] = [:]
   private var byCollection: [Collection: SortedObjects] = [:]
   @Indirect private var indexes: Indexes = Indexes()
   private var isFullyIndexed = true
-  /// The API has these types, by the definitions in the view.
+  /// The API types, including those of the CustomResourceDefinitions in the view.
   @Indirect public private(set) var types = APITypes()
-  /// Every collection holds all changes up to this revision. What a component's informers say; a
-  /// view made of objects is complete.
-  public var reached: Int64 = .max
-  /// By node: when this process saw its Lease renewed last.
-  private var renewals: [String: WallTime] = [:]
-  /// The names of the Nodes that are silent as far as is known without a clock: their agent's
-  /// heartbeat is gone, or their kubelet has been found silent.
-  public private(set) var silentNodes: Set<String> = []
-  /// These are the webhooks and the policies among the objects, compiled.
+  /// The revision up to which all collections are in sync, as reported by the informers. A view
+  /// that is built from objects is always in sync.
+  public var syncedRevision: Int64 = .max
+  /// The time at which this process last observed a renewal of each node's Lease.
+  private var leaseRenewalTimes: [String: WallTime] = [:]
+  /// The names of the Nodes that are known to be unresponsive without reading a clock: the agent's
+  /// heartbeat key has expired, or the kubelet's Ready condition is Unknown.
+  public private(set) var unresponsiveNodes: Set<String> = []
+  /// The compiled admission webhooks and policies in the view.
   @Indirect public private(set) var admission = AdmissionRules()
   /// Keys that exist but whose values cannot be read, as objects without content. They appear in no
   /// other lookup, so a decision that relies on an object being absent must check here too.
@@ -34,13 +34,13 @@ public struct ClusterView: Sendable {
 
   public init() {}
 
-  /// A view that is not fully indexed parses only Services and disruption budgets when it takes
-  /// them. It finds other objects by label or selector with a scan, and has no groups of them.
+  /// A view that is not fully indexed only parses Services and disruption budgets on insertion. It
+  /// finds other objects by label or selector with a scan, and has no groups for them.
   public init(isFullyIndexed: Bool) {
     self.isFullyIndexed = isFullyIndexed
   }
 
-  /// For tests and tools: a view of just these.
+  /// Creates a view of exactly these objects, for tests and tools.
   public init(_ objects: [StoredObject]) {
     for object in objects { _ = put(object) }
   }
@@ -51,12 +51,12 @@ public struct ClusterView: Sendable {
 
   public subscript(key: ObjectKey) -> StoredObject? { objects[.object(key)] }
 
-  /// The API object with this uid.
+  /// Returns the API object with this uid.
   public func object(uid: String) -> StoredObject? { indexes.byUID[uid] }
 
   /// Returns all objects of a kind, or those in one namespace.
   public func objects(_ kind: Kind, in namespace: String? = nil) -> ArraySlice<StoredObject> {
-    visiting(slice(of: kind, in: namespace))
+    counted(slice(of: kind, in: namespace))
   }
 
   public func count(of kind: Kind, in namespace: String? = nil) -> Int {
@@ -73,8 +73,8 @@ public struct ClusterView: Sendable {
     guard hasLabelIndex(kind),
       let names = indexes.byLabel.candidates(for: selector, kind, in: namespace),
       names.count * 4 < all.count
-    else { return visiting(all).filter { selector.matches($0.meta.labels) } }
-    visit(names.count)
+    else { return counted(all).filter { selector.matches($0.meta.labels) } }
+    countVisits(names.count)
     return objects(kind, in: namespace, named: names).filter { selector.matches($0.meta.labels) }
   }
 
@@ -86,7 +86,7 @@ public struct ClusterView: Sendable {
       return objects(kind, in: namespace).filter { $0.selector.matches(labels) }
     }
     let (names, tested) = indexes.bySelector.names(selecting: labels, kind, in: namespace)
-    visit(tested)
+    countVisits(tested)
     return objects(kind, in: namespace, named: names)
   }
 
@@ -98,9 +98,9 @@ public struct ClusterView: Sendable {
   private func slice(of kind: Kind, in namespace: String?) -> ArraySlice<StoredObject> {
     guard let all = byCollection[kind.collection] else { return [] }
     guard let namespace else {
-      return kind.isCustom ? all.range(below: Collection.objects(kind).prefix) : all.items[...]
+      return kind.isCustom ? all.range(withPrefix: Collection.objects(kind).prefix) : all.items[...]
     }
-    return all.range(below: Bytes("/registry/\(kind.folder)/\(namespace)/"))
+    return all.range(withPrefix: Bytes("/registry/\(kind.directory)/\(namespace)/"))
   }
 
   private func hasLabelIndex(_ kind: Kind) -> Bool { isFullyIndexed && ObjectsByLabel.covers(kind) }
@@ -109,10 +109,10 @@ public struct ClusterView: Sendable {
     isFullyIndexed ? ObjectsBySelector.covers(kind) : kind == .podDisruptionBudget
   }
 
-  private func visit(_ count: Int) { visitCount?.with { $0 += count } }
+  private func countVisits(_ count: Int) { visitCount?.with { $0 += count } }
 
-  private func visiting(_ objects: ArraySlice<StoredObject>?) -> ArraySlice<StoredObject> {
-    visit(objects?.count ?? 0)
+  private func counted(_ objects: ArraySlice<StoredObject>?) -> ArraySlice<StoredObject> {
+    countVisits(objects?.count ?? 0)
     return objects ?? []
   }
 
@@ -123,14 +123,14 @@ public struct ClusterView: Sendable {
       let parts = byCollection.keys.filter { part in
         if case .objects = part { collection == .registry } else { part.isGroup }
       }
-      return visiting(parts.sorted().flatMap { byCollection[$0]?.items ?? [] }[...])
+      return counted(parts.sorted().flatMap { byCollection[$0]?.items ?? [] }[...])
     case .group, .nodes, .candidates, .allocations, .network:
-      return visiting(byCollection[collection]?.items[...])
+      return counted(byCollection[collection]?.items[...])
     }
   }
 
-  /// Returns the objects that name an owner of this custom kind which is not there, and that the
-  /// garbage collector has still to deal with. It looks at every owner in the view.
+  /// Returns the objects whose owner of this custom kind does not exist, and that the garbage
+  /// collector has not processed yet. Scans every owner in the view.
   public func orphans(of kind: Kind) -> [StoredObject] {
     indexes.byOwner.keys.filter { indexes.byUID[$0] == nil }.sorted().flatMap { uid in
       dependents(of: uid).filter { dependent in
@@ -144,46 +144,46 @@ public struct ClusterView: Sendable {
     }
   }
 
-  /// The API objects that name this uid among their owners.
+  /// Returns the API objects that have an owner reference to this uid.
   public func dependents(of uid: String) -> ArraySlice<StoredObject> {
-    visiting(indexes.byOwner[uid]?.items[...])
+    counted(indexes.byOwner[uid]?.items[...])
   }
 
-  /// Returns the objects of a namespaced kind that a selector matches and no owner controls.
+  /// Returns the objects of a namespaced kind that match a selector and have no controller.
   public func uncontrolled(
     _ kind: Kind, in namespace: String, matching selector: LabelSelector
   ) -> [StoredObject] {
-    let prefix = Bytes("/registry/\(kind.folder)/\(namespace)/")
-    let all = indexes.uncontrolledByKind[kind]?.range(below: prefix) ?? []
-    // Most namespaces have few of them, and an owner may match many pods.
+    let prefix = Bytes("/registry/\(kind.directory)/\(namespace)/")
+    let all = indexes.uncontrolledByKind[kind]?.range(withPrefix: prefix) ?? []
+    // Most namespaces have few uncontrolled objects, while a selector may match many pods.
     guard all.count > 16, hasLabelIndex(kind) else {
-      return visiting(all).filter { selector.matches($0.meta.labels) }
+      return counted(all).filter { selector.matches($0.meta.labels) }
     }
     return objects(kind, in: namespace, matching: selector).filter { $0.meta.controller == nil }
   }
 
-  /// The Pods that are bound to a node; for an empty name those that are bound to none.
+  /// Returns the Pods that are bound to a node, or the unscheduled Pods for an empty name.
   public func pods(onNode node: String) -> ArraySlice<StoredObject> {
-    visiting(indexes.podsByNode[node]?.items[...])
+    counted(indexes.podsByNode[node]?.items[...])
   }
 
-  /// The Pods that the Job with this uid has still to look after. Those that have ended and are
-  /// counted are left out, so that a Job's work does not grow with its past.
-  public func pods(attendedBy job: String) -> ArraySlice<StoredObject> {
-    visiting(indexes.podsByJob[job]?.items[...])
+  /// Returns the Pods that the Job with this uid still tracks. Finished Pods that are already
+  /// counted are excluded, so that a Job's cost does not grow with its history.
+  public func pods(trackedBy job: String) -> ArraySlice<StoredObject> {
+    counted(indexes.podsByJob[job]?.items[...])
   }
 
-  /// Everything under `/nodes/<node>/`.
+  /// Returns all entries under `/nodes/<node>/`.
   public func entries(ofNode node: String) -> ArraySlice<StoredObject> {
-    visiting(indexes.entriesByNode[node]?.items[...])
+    counted(indexes.entriesByNode[node]?.items[...])
   }
 
   public func members(of group: ObjectGroup) -> ArraySlice<StoredObject> {
-    precondition(isFullyIndexed || group.isOfServices, "the view does not have this group")
-    return visiting(indexes.byGroup[group]?.items[...])
+    precondition(isFullyIndexed || group.isServiceGroup, "the view does not have this group")
+    return counted(indexes.byGroup[group]?.items[...])
   }
 
-  /// Returns up to `limit` members of a group that match, and looks at no more than it must.
+  /// Returns up to `limit` matching members of a group, and stops scanning at the limit.
   public func first(_ limit: Int, of group: ObjectGroup, where matches: (StoredObject) -> Bool)
     -> [StoredObject]
   {
@@ -191,17 +191,17 @@ public struct ClusterView: Sendable {
     return first(limit, among: indexes.byGroup[group]?.items[...] ?? [], where: matches)
   }
 
-  /// Returns up to `limit` consecutive members of a group. They begin at a non-negative offset, and
-  /// wrap around at the end.
+  /// Returns up to `limit` consecutive members of a group, starting at a non-negative offset and
+  /// wrapping around at the end.
   public func sample(_ limit: Int, of group: ObjectGroup, startingAt offset: Int) -> [StoredObject]
   {
     precondition(isFullyIndexed, "the view does not have this group")
     let all = indexes.byGroup[group]?.items ?? []
-    visit(min(limit, all.count))
+    countVisits(min(limit, all.count))
     return (0..<min(limit, all.count)).map { all[(offset + $0) % all.count] }
   }
 
-  /// Returns whether any object of a kind matches, and looks at no more than it must.
+  /// Returns whether any object of a kind matches. Stops at the first match.
   public func contains(_ kind: Kind, where matches: (StoredObject) -> Bool) -> Bool {
     !first(1, among: slice(of: kind, in: nil), where: matches).isEmpty
   }
@@ -212,49 +212,50 @@ public struct ClusterView: Sendable {
     var found: [StoredObject] = []
     for object in objects {
       guard found.count < limit else { break }
-      visit(1)
+      countVisits(1)
       if matches(object) { found.append(object) }
     }
     return found
   }
 
-  /// The Events about objects of this name, and perhaps a few more.
+  /// Returns the Events for objects with this name. May include a few other Events.
   public func events(about name: String, in namespace: String) -> ArraySlice<StoredObject> {
     let first = ObjectKey(.event, namespace: namespace, name: ObjectNames.eventPrefix(of: name))
-    return byCollection[.objects(.event)]?.range(below: StoreKey.object(first).bytes) ?? []
+    return byCollection[.objects(.event)]?.range(withPrefix: StoreKey.object(first).bytes) ?? []
   }
 
-  /// The records of a Service's EndpointSlices.
+  /// Returns the records of a Service's EndpointSlices.
   public func endpointsRecords(of service: ServiceName) -> ArraySlice<StoredObject> {
-    byCollection[.network]?.range(below: NetworkKey.endpoints(service, slice: "").bytes) ?? []
+    byCollection[.network]?.range(withPrefix: NetworkKey.endpoints(service, slice: "").bytes) ?? []
   }
 
-  /// When the Lease of a node was renewed last: by the clock of whoever saw it, which needs not
-  /// agree with the node's; by the Lease itself where nobody watched. Nil for a node without one.
-  public func renewal(ofNode node: String) -> WallTime? {
-    if let seen = renewals[node] { return seen }
-    let lease = self[ObjectKey(.lease, namespace: Self.nodeLeases, name: node)]
+  /// Returns when a node's Lease was last renewed, or nil if it has none. Uses the local time at
+  /// which the renewal was observed, because the node's clock may differ, and falls back to
+  /// `spec.renewTime`.
+  public func lastLeaseRenewal(ofNode node: String) -> WallTime? {
+    if let seen = leaseRenewalTimes[node] { return seen }
+    let lease = self[ObjectKey(.lease, namespace: Self.nodeLeaseNamespace, name: node)]
     return lease.flatMap { CoordinationV1.Lease($0).spec.renewTime }
   }
 
-  /// The namespace in which every node has a Lease of its own name.
-  public static let nodeLeases = "kube-node-lease"
+  /// The namespace that holds one Lease per node, named after the node.
+  public static let nodeLeaseNamespace = "kube-node-lease"
 
-  // MARK: - Following the store
+  // MARK: - Applying store changes
 
-  /// Takes a new or changed object; gives the one that it replaces. A change that moves the object
-  /// in no index replaces it in its places. `time`: when it was seen; nil if nobody watches.
+  /// Inserts or updates an object, and returns the previous one. `time` is when the change was
+  /// observed, or nil if it did not come from a watch.
   public mutating func put(_ object: StoredObject, at time: WallTime? = nil) -> StoredObject? {
     let bytes = object.keyBytes
     let old = objects.updateValue(object, forKey: object.key)
-    if let time { noteRenewal(object, replacing: old, at: time) }
+    if let time { recordLeaseRenewal(object, replacing: old, at: time) }
     byCollection[object.key.collection, default: SortedObjects()].put(object)
     switch object.key {
     case .object(let key):
       putIntoIndexes(object, bytes, key, replacing: old)
       indexLabels(from: old, to: object, key)
-      admission.follow(key, object)
-      if key.kind == .customResourceDefinition { types.follow(key.name, object) }
+      admission.update(key, object)
+      if key.kind == .customResourceDefinition { types.update(key.name, object) }
     case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
       .actualNode(let node), .actualProxy(let node), .actualBalancer(let node),
       .desiredIngress(let node, _), .actualIngress(let node), .heartbeat(let node),
@@ -263,27 +264,31 @@ public struct ClusterView: Sendable {
     case .candidate, .policy, .balancer, .allocation, .record, .drain: break
     }
     indexGroups(from: old, to: object)
-    noteSilence(after: object.key)
+    updateUnresponsiveNodes(after: object.key)
     return old
   }
 
-  /// Every Lease of a node counts as renewed at `time`: who has not watched until now cannot blame
-  /// a node for what it did not hear.
-  public mutating func restartRenewals(at time: WallTime) {
-    renewals = renewals.mapValues { _ in time }
+  /// Treats every node Lease as renewed at `time`. A process that has only just started watching
+  /// may have missed renewals.
+  public mutating func resetLeaseRenewals(at time: WallTime) {
+    leaseRenewalTimes = leaseRenewalTimes.mapValues { _ in time }
   }
 
-  private mutating func noteSilence(after change: StoreKey) {
+  private mutating func updateUnresponsiveNodes(after change: StoreKey) {
     let name: String
     switch change {
     case .heartbeat(let node), .actualNode(let node): name = node
     case .object(let key) where key.kind == .node: name = key.name
     default: return
     }
-    if isSilent(name) { silentNodes.insert(name) } else { silentNodes.remove(name) }
+    if isUnresponsive(name) {
+      unresponsiveNodes.insert(name)
+    } else {
+      unresponsiveNodes.remove(name)
+    }
   }
 
-  private func isSilent(_ name: String) -> Bool {
+  private func isUnresponsive(_ name: String) -> Bool {
     guard let node = self[ObjectKey(.node, name: name)], self[.heartbeat(name)] == nil else {
       return false
     }
@@ -291,46 +296,53 @@ public struct ClusterView: Sendable {
     return CoreV1.Node(node).status.conditions["Ready"]?.status == "Unknown"
   }
 
-  private mutating func noteRenewal(
+  private mutating func recordLeaseRenewal(
     _ object: StoredObject, replacing old: StoredObject?, at time: WallTime
   ) {
-    guard case .object(let key) = object.key, key.kind == .lease, key.namespace == Self.nodeLeases
+    guard case .object(let key) = object.key, key.kind == .lease,
+      key.namespace == Self.nodeLeaseNamespace
     else { return }
     let renewed = object.json["spec"]?["renewTime"]
-    if renewed != nil, renewed != old?.json["spec"]?["renewTime"] { renewals[key.name] = time }
+    if renewed != nil, renewed != old?.json["spec"]?["renewTime"] {
+      leaseRenewalTimes[key.name] = time
+    }
   }
 
   private mutating func putIntoIndexes(
     _ object: StoredObject, _ bytes: Bytes, _ key: ObjectKey, replacing old: StoredObject?
   ) {
-    let ties = object.ties
-    let before = old?.ties
-    if let before, indexes.byUID[before.uid] === old { indexes.byUID[before.uid] = nil }
-    if !ties.uid.isEmpty { indexes.byUID[ties.uid] = object }
-    if let owners = before?.owners, !owners.elementsEqual(ties.owners, by: { $0.uid == $1.uid }) {
+    let relations = object.indexFields
+    let oldRelations = old?.indexFields
+    if let oldRelations, indexes.byUID[oldRelations.uid] === old {
+      indexes.byUID[oldRelations.uid] = nil
+    }
+    if !relations.uid.isEmpty { indexes.byUID[relations.uid] = object }
+    if let owners = oldRelations?.owners,
+      !owners.elementsEqual(relations.owners, by: { $0.uid == $1.uid })
+    {
       for owner in owners { Self.remove(bytes, from: &indexes.byOwner, owner.uid) }
     }
-    for owner in ties.owners {
+    for owner in relations.owners {
       indexes.byOwner[owner.uid, default: SortedObjects()].put(object)
     }
     if key.kind.isNamespaced {
-      if !ties.isControlled {
+      if !relations.isControlled {
         indexes.uncontrolledByKind[key.kind, default: SortedObjects()].put(object)
-      } else if before?.isControlled == false {
+      } else if oldRelations?.isControlled == false {
         indexes.uncontrolledByKind[key.kind]?.remove(bytes)
       }
     }
     guard key.kind == .pod else { return }
-    if let job = before?.attendingJob, job != ties.attendingJob {
+    if let job = oldRelations?.trackingJob, job != relations.trackingJob {
       Self.remove(bytes, from: &indexes.podsByJob, job)
     }
-    if let job = ties.attendingJob {
+    if let job = relations.trackingJob {
       indexes.podsByJob[job, default: SortedObjects()].put(object)
     }
-    if let before, before.node != ties.node {
-      Self.remove(bytes, from: &indexes.podsByNode, before.node)
+    if let oldRelations, oldRelations.node != relations.node {
+      Self.remove(bytes, from: &indexes.podsByNode, oldRelations.node)
     }
-    indexes.podsByNode[ties.node, default: SortedObjects()].put(object)
+    indexes.podsByNode[relations.node, default: SortedObjects()].put(object)
   }
 
   private mutating func indexLabels(
@@ -353,7 +365,7 @@ public struct ClusterView: Sendable {
     }
   }
 
-  /// Forgets a key; gives what it held.
+  /// Removes a key and returns its object.
   public mutating func remove(_ key: StoreKey) -> StoredObject? {
     guard let old = objects.removeValue(forKey: key) else { return nil }
     let bytes = old.keyBytes
@@ -361,17 +373,19 @@ public struct ClusterView: Sendable {
     switch key {
     case .object(let key):
       indexLabels(from: old, to: nil, key)
-      admission.follow(key, nil)
-      if key.kind == .customResourceDefinition { types.follow(key.name, nil) }
-      let ties = old.ties
-      if key.kind == .lease, key.namespace == Self.nodeLeases { renewals[key.name] = nil }
-      if key.kind.isNamespaced, !ties.isControlled {
+      admission.update(key, nil)
+      if key.kind == .customResourceDefinition { types.update(key.name, nil) }
+      let relations = old.indexFields
+      if key.kind == .lease, key.namespace == Self.nodeLeaseNamespace {
+        leaseRenewalTimes[key.name] = nil
+      }
+      if key.kind.isNamespaced, !relations.isControlled {
         indexes.uncontrolledByKind[key.kind]?.remove(bytes)
       }
-      if indexes.byUID[ties.uid] === old { indexes.byUID[ties.uid] = nil }
-      for owner in ties.owners { Self.remove(bytes, from: &indexes.byOwner, owner.uid) }
-      if let job = ties.attendingJob { Self.remove(bytes, from: &indexes.podsByJob, job) }
-      if key.kind == .pod { Self.remove(bytes, from: &indexes.podsByNode, ties.node) }
+      if indexes.byUID[relations.uid] === old { indexes.byUID[relations.uid] = nil }
+      for owner in relations.owners { Self.remove(bytes, from: &indexes.byOwner, owner.uid) }
+      if let job = relations.trackingJob { Self.remove(bytes, from: &indexes.podsByJob, job) }
+      if key.kind == .pod { Self.remove(bytes, from: &indexes.podsByNode, relations.node) }
     case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
       .actualNode(let node), .actualProxy(let node), .actualBalancer(let node),
       .desiredIngress(let node, _), .actualIngress(let node), .heartbeat(let node),
@@ -380,7 +394,7 @@ public struct ClusterView: Sendable {
     case .candidate, .policy, .balancer, .allocation, .record, .drain: break
     }
     indexGroups(from: old, to: nil)
-    noteSilence(after: key)
+    updateUnresponsiveNodes(after: key)
     return old
   }
 

@@ -1,6 +1,6 @@
 public import Objects
 
-/// The annotations by which a Deployment asks for more than Kubernetes' rollouts.
+/// The Deployment annotations that enable Keelson's extensions to Kubernetes rollouts.
 public enum RolloutAnnotation: String, CaseIterable, Sendable {
   case revertOnFailure = "keelson.dev/revert-on-failure"
   case rolloutOnChange = "keelson.dev/rollout-on-change"
@@ -8,7 +8,7 @@ public enum RolloutAnnotation: String, CaseIterable, Sendable {
   case canarySeconds = "keelson.dev/canary-seconds"
 
   /// Returns how to fix an invalid or misplaced annotation, or nil if it is valid.
-  public func advice(on value: String, in kind: Kind) -> String? {
+  public func validationMessage(on value: String, in kind: Kind) -> String? {
     guard kind == .deployment else { return "set it in the top-level metadata of a Deployment" }
     if self == .canarySeconds {
       return Int64(value) ?? -1 >= 0 ? nil : "the value must be a non-negative integer"

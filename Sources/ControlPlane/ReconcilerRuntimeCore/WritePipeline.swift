@@ -39,7 +39,7 @@ public struct WritePipeline: Sendable {
 
   /// Other processes cannot update a key while a chain continues, so it ends after this many.
   private static let roundTripsMax = 16
-  /// Compared values must not take a request over the store's size limit.
+  /// Compared values must not push a request over the store's size limit.
   private static let requestBytesMax = 1 << 20
 
   private var chains: [StoreKey: Chain] = [:]
@@ -106,10 +106,10 @@ public struct WritePipeline: Sendable {
   }
 
   /// Records the store's response to a transaction.
-  public mutating func complete(_ ticket: Ticket, with answer: StoreResult) {
+  public mutating func complete(_ ticket: Ticket, with result: StoreResult) {
     for position in ticket.positions {
       guard var chain = chains[position.key], chain.id == position.chain else { continue }
-      guard case .txn(let response) = answer, response.succeeded else {
+      guard case .txn(let response) = result, response.succeeded else {
         chains[position.key] = nil
         continue
       }

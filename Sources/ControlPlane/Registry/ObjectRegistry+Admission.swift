@@ -4,48 +4,49 @@ import ObjectRules
 import Objects
 public import ReconcilerKit
 
-/// Shows the registry's writes to webhooks and policies.
+/// Passes the registry's writes to admission webhooks and policies.
 extension ObjectRegistry {
-  /// One write of one object, as its steps of admission know it.
-  struct Attempt {
+  /// One write of one object, as seen by admission.
+  struct WriteAttempt {
     let operation: AdmissionRequest.Operation
     let kind: Kind
     var old: StoredObject?
     var subresource = ""
-    /// These are the options of a writer that is no client of an API server.
+    /// The operation's options, for a writer that is not an API client.
     var options = JSONObject()
   }
 
-  /// Lets the mutating policies and webhooks change the object. See `AdmissionChain.mutate` for the
-  /// two edits. Returns whether they have changed it.
+  /// Runs the mutating policies and webhooks, and returns whether they changed the object. See
+  /// `AdmissionChain.mutate` for the two edit closures.
   @discardableResult
   func mutate(
-    _ object: inout JSONObject, _ attempt: Attempt, in view: ClusterView,
-    _ context: AdmissionContext, notes: inout AdmissionNotes, settle: AdmissionChain.Edit,
+    _ object: inout JSONObject, _ attempt: WriteAttempt, in view: ClusterView,
+    _ context: AdmissionContext, notes: inout AdmissionNotes, applyDefaults: AdmissionChain.Edit,
     readmit: AdmissionChain.Edit = { _ in }
   ) throws(Rejection) -> Bool {
-    // Patches rely on the members that Go always writes, such as an empty `status`.
+    // Patches rely on the fields that Go always encodes, such as an empty `status`.
     guard view.admission.mutates,
-      var chain = chain(attempt, object.inWrittenForm(of: attempt.kind), in: view, context)
+      var chain = chain(attempt, object.inSerializedForm(of: attempt.kind), in: view, context)
     else { return false }
     let before = chain.request.object
     let mutated = try chain.mutate(
       notes: &notes,
-      settle: { patched throws(Rejection) in
-        try settle(&patched)
-        patched = patched.inWrittenForm(of: attempt.kind).atVersion(of: attempt.old)
+      applyDefaults: { patched throws(Rejection) in
+        try applyDefaults(&patched)
+        patched = patched.inSerializedForm(of: attempt.kind).atVersion(of: attempt.old)
       }, readmit: readmit)
     guard let mutated, mutated != before else { return false }
     object = mutated.atVersion(of: nil)
     return true
   }
 
-  /// Asks Pod Security, policies and validating webhooks about the object as it is to be stored.
-  func judge(
-    _ object: JSONObject, _ attempt: Attempt, in view: ClusterView, _ context: AdmissionContext,
+  /// Validates the final object with Pod Security, the policies and the validating webhooks.
+  func validate(
+    _ object: JSONObject, _ attempt: WriteAttempt, in view: ClusterView,
+    _ context: AdmissionContext,
     notes: inout AdmissionNotes
   ) throws(Rejection) {
-    try PodSecurity.judge(object, attempt, in: view, notes: &notes)
+    try PodSecurity.validate(object, attempt, in: view, notes: &notes)
     try NamespaceConsent.check(object, attempt, in: view)
     if attempt.kind == .ingress, let warning = IngressAnnotations.warning(for: object, in: view) {
       notes.warnings.append(warning)
@@ -53,11 +54,11 @@ extension ObjectRegistry {
     if attempt.kind.isIngressOrGatewayClass, let warning = IngressClasses.warning(for: object) {
       notes.warnings.append(warning)
     }
-    try chain(attempt, object, in: view, context)?.judge(notes: &notes)
+    try chain(attempt, object, in: view, context)?.validate(notes: &notes)
   }
 
-  /// Shows a reconciler's binding as the Binding that a client would post. Returns the node that
-  /// the webhooks leave in it.
+  /// Admits a reconciler's binding as the Binding that a client would post. Returns the target node
+  /// after mutation.
   func admitBinding(
     of pod: StoredObject, to node: String, in view: ClusterView, _ context: AdmissionContext,
     _ notes: inout AdmissionNotes
@@ -71,7 +72,7 @@ extension ObjectRegistry {
       ],
       "target": ["kind": "Node", "name": .string(node)],
     ]
-    let attempt = Attempt(operation: .create, kind: .pod, subresource: "binding")
+    let attempt = WriteAttempt(operation: .create, kind: .pod, subresource: "binding")
     var chain = chain(attempt, binding.object, as: .binding, in: view, context)
     guard let admitted = try chain?.admitDocument(notes: &notes) else { return node }
     guard let name = admitted["target"]?["name"]?.string, !name.isEmpty else {
@@ -80,21 +81,23 @@ extension ObjectRegistry {
     return name
   }
 
-  /// Shows a deletion to webhooks and policies.
+  /// Passes a deletion to webhooks and policies.
   func admitDeletion(
     of object: StoredObject, _ options: DeleteOptions, in view: ClusterView,
     _ context: AdmissionContext, _ notes: inout AdmissionNotes
   ) throws(Rejection) {
     guard !view.admission.isEmpty else { return }
-    var attempt = Attempt(operation: .delete, kind: Self.objectKey(of: object).kind, old: object)
+    var attempt = WriteAttempt(
+      operation: .delete, kind: Self.objectKey(of: object).kind, old: object)
     attempt.options = options.json
     var chain = chain(attempt, nil, in: view, context)
     _ = try chain?.admitDocument(notes: &notes)
   }
 
-  /// Returns nil if nobody has to be asked. `object` is nil for a deletion.
+  /// Returns the admission chain, or nil if no admission applies. `object` is nil for a deletion.
   func chain(
-    _ attempt: Attempt, _ object: JSONObject?, as documentKind: Kind? = nil, in view: ClusterView,
+    _ attempt: WriteAttempt, _ object: JSONObject?, as documentKind: Kind? = nil,
+    in view: ClusterView,
     _ context: AdmissionContext
   ) -> AdmissionChain? {
     guard !view.admission.isEmpty, !context.isExempt else { return nil }
@@ -104,19 +107,19 @@ extension ObjectRegistry {
       attempt.operation, context.server?.resource ?? Self.resource(attempt.kind, of: named))
     (request.subresource, request.documentKind) = (attempt.subresource, documentKind)
     let name = named["metadata"]?["name"]?.string ?? ""
-    if context.server?.isOfCollection != true { request.name = name }
+    if context.server?.isDeleteCollection != true { request.name = name }
     request.namespace =
       attempt.kind == .namespace ? name : named["metadata"]?["namespace"]?.string ?? ""
     request.user = context.user ?? Self.user(of: writer)
     request.options = context.server?.options ?? attempt.options
     request.isDryRun = request.options["dryRun"] != nil
-    (request.object, request.old) = (object?.atVersion(of: attempt.old), old)
+    (request.object, request.oldObject) = (object?.atVersion(of: attempt.old), old)
     var chain = AdmissionChain(request, in: view, server: context.server)
-    chain?.heldKinds = context.heldKinds
+    chain?.cachedKinds = context.cachedKinds
     return chain
   }
 
-  /// The key of a custom object tells neither its version nor its kind's name.
+  /// Returns the full kind. The key of a custom object has neither its version nor its kind name.
   private static func resource(_ kind: Kind, of object: JSONObject) -> Kind {
     guard kind.isCustom else { return kind }
     let version = (object["apiVersion"]?.string ?? "").split(byte: "/").last ?? ""
@@ -125,8 +128,8 @@ extension ObjectRegistry {
       plural: kind.plural, isNamespaced: kind.isNamespaced)
   }
 
-  /// Returns the user as whom webhooks and policies see a writer that goes to the store itself.
-  /// These are the users of a cluster that kubeadm has made, because policies name them.
+  /// Returns the user that webhooks and policies see for a writer that accesses the store directly.
+  /// These are the users of a kubeadm cluster, because policies refer to them.
   public static func user(of writer: String) -> JSONValue {
     let name: String
     var groups: [String] = []
@@ -148,17 +151,17 @@ extension Kind {
 }
 
 extension DeleteOptions {
-  /// These are the members of meta/v1 DeleteOptions that say the same.
+  /// The equivalent meta/v1 DeleteOptions fields.
   public var json: JSONObject {
     var json = JSONObject()
-    json["gracePeriodSeconds"] = graceSeconds.map(JSONValue.number)
+    json["gracePeriodSeconds"] = gracePeriodSeconds.map(JSONValue.number)
     json["propagationPolicy"] = propagation.map { .string($0.rawValue) }
     return json
   }
 }
 
 extension AdmissionContext {
-  /// A client's request is shown to admission even if it changes nothing, as in Kubernetes. A
-  /// reconciler would not have sent it.
-  var admitsIdleWrites: Bool { server?.options != nil && !isExempt }
+  /// Whether admission runs for a write that changes nothing. As in Kubernetes, it does for client
+  /// requests. A reconciler would not have sent one.
+  var admitsNoOpWrites: Bool { server?.options != nil && !isExempt }
 }

@@ -5,8 +5,8 @@ import Objects
 import ReconcilerKit
 
 extension ObjectRegistry {
-  /// A user's DELETE (apiserver rest.BeforeDelete and registry.Store.Delete): the object goes, or
-  /// is marked as on its way out while finalizers or its grace hold it.
+  /// Handles a DELETE (apiserver rest.BeforeDelete and registry.Store.Delete). The object is
+  /// removed, or marked for deletion while it has finalizers or a grace period.
   func delete(
     _ old: StoredObject, _ options: DeleteOptions, in view: ClusterView, context: PlanContext,
     into transaction: inout ObjectTransaction
@@ -26,53 +26,57 @@ extension ObjectRegistry {
     }
     var object = old.json
     Self.markDeletion(of: old, in: &object, options, now: context.now)
-    if !old.meta.isBeingDeleted { options.disruption?.mark(&object, at: context.now) }
-    let holders = Self.finalizers(of: old, options).filter { $0 != options.droppedFinalizer }
+    if !old.meta.isBeingDeleted { options.disruption?.setCondition(&object, at: context.now) }
+    let remainingFinalizers = Self.finalizers(of: old, options).filter {
+      $0 != options.finalizerToRemove
+    }
     object.edit("metadata") { meta in
-      if holders != old.meta.finalizers {
-        meta["finalizers"] = holders.isEmpty ? nil : .strings(holders)
+      if remainingFinalizers != old.meta.finalizers {
+        meta["finalizers"] = remainingFinalizers.isEmpty ? nil : .strings(remainingFinalizers)
       }
     }
     if key.kind == .namespace {
       object.edit("status") { $0["phase"] = "Terminating" }
     }
     if key.kind == .customResourceDefinition, !old.meta.isBeingDeleted {
-      DefinitionLife.markDeletion(of: &object, at: context.now)
+      CRDLifecycle.markDeletion(of: &object, at: context.now)
     }
-    let graceLeft = object["metadata"]?["deletionGracePeriodSeconds"]?.int64 ?? 0
-    var isHeld = object["metadata"]?["finalizers"]?.array?.isEmpty == false || graceLeft > 0
+    let remainingGrace = object["metadata"]?["deletionGracePeriodSeconds"]?.int64 ?? 0
+    var isRetained =
+      object["metadata"]?["finalizers"]?.array?.isEmpty == false || remainingGrace > 0
     if key.kind == .namespace {
-      isHeld = isHeld || !(object["spec"]?["finalizers"]?.array ?? []).isEmpty
+      isRetained = isRetained || !(object["spec"]?["finalizers"]?.array ?? []).isEmpty
     }
-    if plantedBug.is(.droppedFinalizer) { isHeld = graceLeft > 0 }
-    let isIdle = isHeld && object == old.json
-    if !isIdle || context.admission.admitsIdleWrites {
+    if plantedBug.is(.droppedFinalizer) { isRetained = remainingGrace > 0 }
+    let isNoOp = isRetained && object == old.json
+    if !isNoOp || context.admission.admitsNoOpWrites {
       try admitDeletion(of: old, options, in: view, context.admission, &transaction.notes)
     }
-    if isIdle { return }
-    transaction.expect(old.key, modRevision: old.modRevision)
-    if isHeld {
+    if isNoOp { return }
+    transaction.addCompare(old.key, modRevision: old.modRevision)
+    if isRetained {
       transaction.put(key, object)
     } else {
-      // What has no grace goes as it is; a pod's end says when it was to be.
-      transaction.remove(key, last: key.kind == .pod ? object : old.json)
+      // The final state of a pod includes its deletion timestamp. Other objects are removed
+      // unchanged.
+      transaction.remove(key, finalState: key.kind == .pod ? object : old.json)
       release(old.json, at: key, into: &transaction)
     }
   }
 
   private static let immortalNamespaces = ["default", "kube-public", "kube-system"]
 
-  /// Sets when the object is to be gone. A second DELETE can only shorten the grace.
+  /// Sets the deletion timestamp. A second DELETE can only shorten the grace period.
   private static func markDeletion(
     of old: StoredObject, in object: inout JSONObject, _ options: DeleteOptions, now: WallTime
   ) {
-    let wanted = graceSeconds(of: old, options)
+    let requested = graceSeconds(of: old, options)
     guard let deletion = old.meta.deletionTime else {
       object.edit("metadata") { meta in
-        meta["deletionTimestamp"] = .string(now.adding(seconds: wanted).rfc3339)
+        meta["deletionTimestamp"] = .string(now.adding(seconds: requested).rfc3339)
         // Kubernetes has separate code for these two kinds, which sets only the timestamp.
         if [.namespace, .customResourceDefinition].contains(old.objectKey?.kind) { return }
-        meta["deletionGracePeriodSeconds"] = .number(wanted)
+        meta["deletionGracePeriodSeconds"] = .number(requested)
         if old.meta.generation > 0 {
           let next = old.meta.generation.addingReportingOverflow(1).partialValue
           meta["generation"] = .number(next)
@@ -81,34 +85,34 @@ extension ObjectRegistry {
       return
     }
     let before = min(max(old.meta.deletionGraceSeconds ?? 0, 0), graceSecondsMax)
-    // Without a word about the grace the first DELETE's stays.
-    let isForced = options.graceSeconds != nil || wanted == 0
-    guard isForced, wanted < before else { return }
-    let earlier = deletion.adding(seconds: -before).adding(seconds: wanted)
+    // Without an explicit grace period, that of the first DELETE remains.
+    let isForced = options.gracePeriodSeconds != nil || requested == 0
+    guard isForced, requested < before else { return }
+    let earlier = deletion.adding(seconds: -before).adding(seconds: requested)
     object.edit("metadata") { meta in
       meta["deletionTimestamp"] = .string(earlier.rfc3339)
-      meta["deletionGracePeriodSeconds"] = .number(wanted)
+      meta["deletionGracePeriodSeconds"] = .number(requested)
     }
   }
 
-  /// Only pods have grace (pod strategy CheckGracefulDelete): none for one that runs nowhere,
-  /// because it is not bound or has ended.
+  /// Returns the grace period. Only pods have one, and only while they are bound and not terminal
+  /// (pod strategy CheckGracefulDelete).
   private static func graceSeconds(of old: StoredObject, _ options: DeleteOptions) -> Int64 {
-    guard old.objectKey?.kind == .pod, let pod = old.pod, !pod.node.isEmpty, !pod.hasEnded
+    guard old.objectKey?.kind == .pod, let pod = old.pod, !pod.node.isEmpty, !pod.isTerminal
     else { return 0 }
-    let wanted =
-      options.graceSeconds ?? old.json["spec"]?["terminationGracePeriodSeconds"]?.int64 ?? 30
-    // A negative grace means the shortest one, as in Kubernetes.
-    return wanted < 0 ? 1 : min(wanted, graceSecondsMax)
+    let requested =
+      options.gracePeriodSeconds ?? old.json["spec"]?["terminationGracePeriodSeconds"]?.int64 ?? 30
+    // A negative grace period means the shortest one, as in Kubernetes.
+    return requested < 0 ? 1 : min(requested, graceSecondsMax)
   }
 
-  /// Ten years: deletion timestamps stay within what dates can say.
+  /// Ten years, so that deletion timestamps remain representable.
   private static let graceSecondsMax: Int64 = 10 * 366 * 86_400
 
   private static let foreground = "foregroundDeletion"
   private static let orphan = "orphan"
 
-  /// The object's finalizers with the one that carries the propagation.
+  /// Returns the object's finalizers, with the one for the propagation policy.
   private static func finalizers(of old: StoredObject, _ options: DeleteOptions) -> [String] {
     guard let propagation = options.propagation else { return old.meta.finalizers }
     let others = old.meta.finalizers.filter { $0 != foreground && $0 != orphan }

@@ -3,13 +3,13 @@ public import JSON
 public import Objects
 public import ReconcilerKit
 
-/// A new pod runs as a service account that is there, and gets what that gives it: a token that the
-/// node keeps fresh, and secrets to pull images with (Kubernetes' ServiceAccount admission).
+/// Kubernetes' ServiceAccount admission. A new pod must use an existing service account, and gets a
+/// token that the node refreshes, and the account's image pull secrets.
 enum ServiceAccountAdmission {
   private static let mountPath = "/var/run/secrets/kubernetes.io/serviceaccount"
   private static let volumePrefix = "kube-api-access-"
   private static let enforceAnnotation = "kubernetes.io/enforce-mountable-secrets"
-  /// An hour, and seven seconds by which Kubernetes tells its own tokens from others.
+  /// One hour plus seven seconds, the value by which Kubernetes recognizes its own default tokens.
   private static let tokenSeconds: Int64 = 3607
   private static let fileMode: Int64 = 0o644
 
@@ -46,7 +46,8 @@ enum ServiceAccountAdmission {
     return nil
   }
 
-  /// Refuses a Secret that the pod newly uses, if its account enforces a list that lacks it.
+  /// Rejects a Secret that the pod newly uses, if its account enforces a list that does not include
+  /// it.
   static func checkSecrets(
     of pod: JSONObject, replacing old: JSONObject?, in view: ClusterView
   ) throws(Rejection) {
@@ -84,30 +85,31 @@ enum ServiceAccountAdmission {
     in spec: inout JSONObject, controller: String?, _ random: inout PRNG
   ) {
     let volumes = spec["volumes"]?.array ?? []
-    let known = volumes.compactMap { $0["name"]?.string }.first { $0.hasPrefix(volumePrefix) }
-    var name = known ?? ObjectNames.generated(volumePrefix, &random)
-    if known == nil, let controller {
-      // With one name, the pods of a controller have identical containers, which caches hold once.
+    let existing = volumes.compactMap { $0["name"]?.string }.first { $0.hasPrefix(volumePrefix) }
+    var name = existing ?? ObjectNames.generated(volumePrefix, &random)
+    if existing == nil, let controller {
+      // With the same name, the pods of a controller have identical containers, which caches can
+      // share.
       var seeded = PRNG(seed: UInt64(CRC32C.checksum(Bytes(controller))))
       name = ObjectNames.generated(volumePrefix, &seeded)
     }
     var isMounted = false
     for list in ["initContainers", "containers"] {
       guard var containers = spec[list]?.array else { continue }
-      for place in containers.indices {
-        guard var container = containers[place].object else { continue }
+      for index in containers.indices {
+        guard var container = containers[index].object else { continue }
         let mounts = container["volumeMounts"]?.array ?? []
         guard !mounts.contains(where: { $0["mountPath"]?.string == mountPath }) else { continue }
         container["volumeMounts"] = .array(
           mounts + [
             ["name": .string(name), "readOnly": true, "mountPath": .string(mountPath)]
           ])
-        containers[place] = .object(container)
+        containers[index] = .object(container)
         isMounted = true
       }
       spec[list] = .array(containers)
     }
-    if isMounted, known == nil { spec["volumes"] = .array(volumes + [volume(name)]) }
+    if isMounted, existing == nil { spec["volumes"] = .array(volumes + [volume(name)]) }
   }
 
   private static func volume(_ name: String) -> JSONValue {
@@ -129,11 +131,12 @@ enum ServiceAccountAdmission {
 }
 
 extension ObjectRegistry {
-  /// A new pod waits so long for the account of a namespace that is new too, as in Kubernetes'
+  /// How long a new pod waits for the service account of a new namespace, as in Kubernetes'
   /// admission.
   public static let accountWait = Duration.milliseconds(1500)
 
-  /// The account `default` that a new pod is to run as, while its namespace does not have it yet.
+  /// Returns the `default` service account if a new pod needs it and its namespace does not have it
+  /// yet.
   public func awaitedAccount(
     of object: JSONObject, _ kind: Kind, in namespace: String, _ view: ClusterView
   ) -> ObjectKey? {

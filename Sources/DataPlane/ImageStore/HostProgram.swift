@@ -2,16 +2,17 @@ import Base
 import ImageStoreCore
 import Linux
 
-/// A program of this host whose output is wanted.
+/// A program on this host that is run for its output.
 struct HostProgram {
   let path: String
 
-  static let usualFolders = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+  static let defaultSearchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-  /// Finds it by name or path. `package` is the Debian package to suggest where it is missing.
+  /// Finds the program by name or path. `package` is the Debian package to suggest if it is
+  /// missing.
   init(_ name: String, package: String? = nil) throws(ImageError) {
-    let folders = (Machine.environmentValue("PATH") ?? "") + ":" + Self.usualFolders
-    guard let found = Process.find(name, path: folders) else {
+    let directories = (Machine.environmentValue("PATH") ?? "") + ":" + Self.defaultSearchPath
+    guard let found = Process.find(name, path: directories) else {
       let advice = package.map { "; install it with 'apt-get install \($0)'" } ?? ""
       throw .host(action: "find \(name)", reason: "program not found" + advice)
     }
@@ -24,13 +25,13 @@ struct HostProgram {
   ) throws -> String? {
     let results = try Pipe()
     let errors = try Pipe()
-    // Nobody reads the errors until the end, and they must not hold the program up.
+    // The error output is only read at the end, and must not block the program.
     try errors.writer.setNonblocking()
     var specification = ProcessSpecification(path, arguments)
     specification.descriptors = [input, results.writer.rawValue, errors.writer.rawValue]
     let process = try Process.spawn(specification)
     do {
-      try results.takeReader().forEachPart(output)
+      try results.takeReader().forEachChunk(output)
     } catch {
       try process.signal(.kill)
       _ = try process.wait()
@@ -38,14 +39,15 @@ struct HostProgram {
     }
     let code = try process.wait().shellCode
     if code == 0 { return nil }
-    let words = try errors.takeReader().read(512).utf8?.split(whereSeparator: \.isWhitespace) ?? []
-    return "\(path) exited with code \(code): " + words.joined(separator: " ")
+    let messageParts =
+      try errors.takeReader().read(512).utf8?.split(whereSeparator: \.isWhitespace) ?? []
+    return "\(path) exited with code \(code): " + messageParts.joined(separator: " ")
   }
 
-  /// The lines that it prints; none where it fails.
+  /// Returns the lines that the program prints, or none if it fails.
   func lines(_ arguments: String...) throws -> [Substring] {
     var output = ByteBuffer()
-    let complaint = try run(arguments) { output.write($0) }
-    return complaint == nil ? output.take().utf8?.split(byte: "\n") ?? [] : []
+    let failure = try run(arguments) { output.write($0) }
+    return failure == nil ? output.take().utf8?.split(byte: "\n") ?? [] : []
   }
 }

@@ -1,13 +1,13 @@
 import Base
 import Linux
 
-/// Runs `body` for each index on up to `threads` threads, the caller's among them, and waits for
-/// them all. After a failure nothing more is begun, and the first failure is thrown.
+/// Runs `body` for each index on up to `threads` threads, including the caller's, and waits for all
+/// of them. After a failure, no further index is started and the first error is thrown.
 func inParallel(
   _ indices: Range<Int>, threads: Int, _ body: @escaping @Sendable (Int) throws -> Void
 ) throws {
   let state = Guarded((waiting: indices, failure: (any Error)?.none))
-  let ended = try EventDescriptor(blocking: true, semaphore: true)
+  let finished = try EventDescriptor(blocking: true, semaphore: true)
   let work: @Sendable () -> Void = {
     while let index = state.with({ $0.failure == nil ? $0.waiting.popFirst() : nil }) {
       do {
@@ -16,7 +16,7 @@ func inParallel(
         state.with { $0.failure = $0.failure ?? error }
       }
     }
-    ended.signal()
+    finished.signal()
   }
   var running = 1
   while running < min(threads, indices.count) {
@@ -24,10 +24,10 @@ func inParallel(
       try Thread.start(name: "layer", work)
       running += 1
     } catch {
-      break  // Fewer threads do the same work.
+      break  // Continue with fewer threads.
     }
   }
   work()
-  for _ in 0..<running { ended.take() }
+  for _ in 0..<running { finished.consume() }
   if let failure = state.with({ $0.failure }) { throw failure }
 }

@@ -2,7 +2,7 @@ import Base
 import ImageStoreCore
 import Linux
 
-/// Writes a tar, piece by piece, to wherever `write` puts it.
+/// Writes a tar archive incrementally through `write`.
 struct TarOutput {
   let write: (Bytes) throws -> Void
 
@@ -15,7 +15,7 @@ struct TarOutput {
     let file = try Files.open(source, .read)
     let frame = TarWriter.file(TarPath(path), sizeBytes: Int64(try file.status().size), mode: mode)
     try write(frame.header)
-    try file.forEachPart(write)
+    try file.forEachChunk(write)
     try write(frame.padding)
   }
 }

@@ -11,12 +11,12 @@ public import Transport
 /// Paths are the API's own, such as `/api/v1/namespaces/default/pods`, and may have a query.
 /// Certificates that the kubeconfig names as files are read again when they are renewed.
 public struct APIClient: Sendable {
-  let route: APIRoute
+  let route: APITransport
   public let loop: EventLoop
   /// Replaces the default User-Agent, except in watches.
   public var userAgent: String?
 
-  /// Reads the kubeconfig's context of that name, or else its current one. Nothing is dialled yet.
+  /// Loads the named kubeconfig context, or the current one. Does not connect yet.
   public init(
     kubeconfig path: String, context name: String? = nil, bodyBytesMax: Int = 16 << 20,
     loop: EventLoop
@@ -25,8 +25,8 @@ public struct APIClient: Sendable {
   {
     do {
       let text = try Files.read(path)
-      route = try APIRoute(
-        KubeconfigContext(name, in: text, folder: Files.folder(of: path)),
+      route = try APITransport(
+        KubeconfigContext(name, in: text, directory: Files.directory(of: path)),
         bodyBytesMax: bodyBytesMax, loop: loop)
     } catch {
       throw APIFailure("cannot use kubeconfig \(path): \(error)")
@@ -34,7 +34,7 @@ public struct APIClient: Sendable {
     self.loop = loop
   }
 
-  /// The context names the server and the user's namespace.
+  /// The kubeconfig context, which specifies the server and the default namespace.
   public var context: KubeconfigContext { route.context }
 
   /// Returns the response, whatever its status is.
@@ -62,7 +62,7 @@ public struct APIClient: Sendable {
     try await call("POST", path, sending: object, as: "application/json")
   }
 
-  /// Applies the object on the server's side. `manager` takes over the fields that others own.
+  /// Applies the object with server-side apply. `manager` takes ownership of conflicting fields.
   @discardableResult
   public func apply(_ object: JSONValue, at path: String, manager: String)
     async throws(APIFailure) -> JSONValue
@@ -78,13 +78,13 @@ public struct APIClient: Sendable {
     try await call("PATCH", path, sending: patch, as: "application/merge-patch+json")
   }
 
-  /// Begins the object's deletion. Returns false if there was no such object.
+  /// Requests the object's deletion. Returns false if the object does not exist.
   @discardableResult
   public func delete(_ path: String) async throws(APIFailure) -> Bool {
     try await callIfFound("DELETE", path) != nil
   }
 
-  /// Makes the write, and returns the object as it was stored. A deletion returns nil.
+  /// Performs the write, and returns the stored object, or nil for a deletion.
   @discardableResult
   public func perform(_ write: APIWrite) async throws(APIFailure) -> JSONValue? {
     let isDeletion = write.method == "DELETE"
@@ -98,14 +98,14 @@ public struct APIClient: Sendable {
     }
   }
 
-  public func answer(_ question: APIQuery) async -> Result<Bytes, APIFailure> {
+  public func fetch(_ query: APIQuery) async -> Result<Bytes, APIFailure> {
     do {
-      let answer = try await send("GET", question.path, timeout: question.timeout)
-      let status = Int(answer.status.rawValue)
+      let fetch = try await send("GET", query.path, timeout: query.timeout)
+      let status = Int(fetch.status.rawValue)
       guard (200..<300).contains(status) else {
-        return .failure(APIFailure(status: status, body: answer.body))
+        return .failure(APIFailure(status: status, body: fetch.body))
       }
-      return .success(answer.body)
+      return .success(fetch.body)
     } catch {
       return .failure(error)
     }
@@ -116,13 +116,13 @@ public struct APIClient: Sendable {
   public func call(_ method: Bytes, _ path: String, sending body: JSONValue, as type: String)
     async throws(APIFailure) -> JSONValue
   {
-    let answer = try await send(method, path, contentType: type, body: Bytes(body.text()))
-    return try JSONValue(answer: answer.body, status: Int(answer.status.rawValue))
+    let response = try await send(method, path, contentType: type, body: Bytes(body.text()))
+    return try JSONValue(response: response.body, status: Int(response.status.rawValue))
   }
 
   private func callIfFound(_ method: Bytes, _ path: String) async throws(APIFailure) -> JSONValue? {
-    let answer = try await send(method, path)
-    guard answer.status.rawValue != 404 else { return .none }
-    return try JSONValue(answer: answer.body, status: Int(answer.status.rawValue))
+    let response = try await send(method, path)
+    guard response.status.rawValue != 404 else { return .none }
+    return try JSONValue(response: response.body, status: Int(response.status.rawValue))
   }
 }

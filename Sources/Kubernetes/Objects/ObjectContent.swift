@@ -1,27 +1,28 @@
 import Base
 import JSON
 
-/// The parsed JSON of a stored object, with the facts that reconcilers and requests need often.
+/// The parsed JSON of a stored object, with the decoded fields that reconcilers and requests often
+/// need.
 final class ObjectContent: Sendable {
-  /// Nil where the text alone is held.
+  /// The parsed JSON, or nil if only the text is retained.
   let tree: JSONObject?
   let meta: ObjectMeta
-  let pod: PodFacts?
-  let node: NodeFacts?
+  let pod: PodSummary?
+  let node: NodeSummary?
 
   init(_ json: JSONObject, at key: StoreKey, keepsTree: Bool) {
     tree = keepsTree ? json : nil
     meta = ObjectMeta(of: json)
     switch key {
     case .object(let object):
-      pod = object.kind == .pod ? PodFacts(json) : nil
-      node = object.kind == .node ? NodeFacts(json) : nil
+      pod = object.kind == .pod ? PodSummary(json) : nil
+      node = object.kind == .node ? NodeSummary(json) : nil
     case .desiredPod, .actualPod:
-      pod = PodFacts(json)
+      pod = PodSummary(json)
       node = nil
     case .actualNode:
       pod = nil
-      node = NodeFacts(json)
+      node = NodeSummary(json)
     case .grant, .heartbeat, .candidate, .policy, .balancer, .allocation, .actualProxy,
       .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume, .actualVolume,
       .record, .drain:

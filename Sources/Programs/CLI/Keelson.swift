@@ -8,8 +8,8 @@ import NodeAgent
 /// The `keelson` program. Every component and every client tool is a subcommand.
 public enum Keelson {
   public static func main() {
-    Machine.boundHeap()
-    Machine.speedUpChecksums()
+    Machine.limitHeapRetention()
+    Machine.enableHardwareChecksums()
     Machine.exit(run(arguments: ProcessArguments.texts))
   }
 
@@ -18,13 +18,14 @@ public enum Keelson {
       return KeelsonPlugin.run()
     }
     if isDaemon(arguments) { OOMScore.protectDaemon() }
-    // A query takes microseconds, and would otherwise wait milliseconds for a busy pod.
+    // A DNS query takes microseconds, and would otherwise wait milliseconds for CPU time behind a
+    // busy pod.
     if arguments.first == Command.dns.name { CPUPriority.preferLowLatency() }
     var arguments = withCommandFirst(arguments)
     do {
       arguments = try UnprivilegedStart.perform(ifRequestedBy: arguments)
     } catch {
-      complain("cannot drop privileges: \(error)")
+      printError("cannot drop privileges: \(error)")
       return 1
     }
 
@@ -36,7 +37,7 @@ public enum Keelson {
     do {
       return sidecar.run(try SidecarDefaults.arguments(of: sidecar, Array(arguments.dropFirst())))
     } catch {
-      complain("\(sidecar.name): \((error as? CommandError)?.message ?? "\(error)")")
+      printError("\(sidecar.name): \((error as? CommandError)?.message ?? "\(error)")")
       return 1
     }
   }
@@ -47,7 +48,7 @@ public enum Keelson {
   ]
 
   private static func isDaemon(_ arguments: [String]) -> Bool {
-    let daemons = [.supervise, .keeper] + components
+    let daemons = [.supervise, .hostAgent] + components
     return arguments.starts(with: ["store", "serve"])
       || daemons.contains { $0.name == arguments.first }
   }
@@ -62,7 +63,8 @@ public enum Keelson {
       rest = rest.dropFirst(word.contains(byte: "=") ? 1 : 2)
     }
     guard !rest.isEmpty else { return arguments }
-    // Directly after the command's name, because later arguments may belong to another program.
+    // Insert them directly after the command's name, because later arguments may belong to another
+    // program.
     let depth = max(1, commands.resolve(rest).count)
     return Array(rest.prefix(depth)) + arguments[..<rest.startIndex] + rest.dropFirst(depth)
   }
@@ -70,7 +72,7 @@ public enum Keelson {
   /// Each command is declared in its own file, and is listed in `CommandGroup`.
   static let commands = CommandTable(
     program: "keelson", summary: Help.productSummary,
-    rows: listedCommands.rows + CommandGroup.internalCommands + [.recorded, .complete],
+    rows: listedCommands.rows + CommandGroup.internalCommands + [.recordPID, .complete],
     substitutes: CommandGroup.substitutes)
 
   /// The commands that help and shell completion offer.

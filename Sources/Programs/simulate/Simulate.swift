@@ -2,14 +2,14 @@ import Base
 import Linux
 import Simulator
 
-/// `keelson simulate` as a program of its own. It is for builds with planted mistakes, which then
-/// need not compile the servers and the other shells.
+/// `keelson simulate` as a separate program. Builds with injected bugs use it, so that they need
+/// not compile the servers and the other I/O code.
 @main
 enum Simulate {
   static func main() {
     let flags = SimulationCommand.flags(command: "simulate")
     let command = SimulationCommand(
-      say: { write($0, to: .output) }, complain: { write($0, to: .error) })
+      printLine: { write($0, to: .output) }, printError: { write($0, to: .error) })
     do throws(FlagError) {
       Machine.exit(
         command.run(try flags.parse(Array(CommandLine.arguments.dropFirst()), environment: [:])))
@@ -20,7 +20,7 @@ enum Simulate {
   }
 
   private static func write(_ line: String, to stream: StandardStream) {
-    // If nobody reads this, the exit code still reports the result.
+    // If the output is closed, the exit code still reports the result.
     try? stream.write(Bytes(line + "\n"))
   }
 }

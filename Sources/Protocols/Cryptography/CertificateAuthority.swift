@@ -1,7 +1,7 @@
 public import Base
 internal import COpenSSL
 
-/// What a certificate says.
+/// The contents of a certificate to issue.
 public struct CertificateProfile: Hashable, Sendable {
   public enum Usage: Hashable, Sendable { case client, server, both }
 
@@ -15,10 +15,11 @@ public struct CertificateProfile: Hashable, Sendable {
   public var notBefore: WallTime
   public var notAfter: WallTime
 
-  /// A certificate is valid from this long before its making, since the clocks of hosts differ.
+  /// A certificate is valid from this long before it is issued, to tolerate clock skew between
+  /// hosts.
   public static let backdating = Duration.seconds(3600)
 
-  /// Describes a certificate that is made `now`, and ends after `validity`.
+  /// Describes a certificate that is issued at `now`, and expires after `validity`.
   public init(
     commonName: String, organizations: [String] = [], usage: Usage, hostNames: [String] = [],
     addresses: [String] = [], now: WallTime, validity: Duration
@@ -54,8 +55,8 @@ public struct CertificateAuthority: Sendable {
     self.key = key
   }
 
-  /// A new authority with a self-signed certificate that may sign end certificates only.
-  public static func make(
+  /// Creates a CA with a self-signed certificate that may sign only leaf certificates.
+  public static func create(
     commonName: String, now: WallTime, validity: Duration
   ) throws(CryptoError) -> CertificateAuthority {
     let profile = CertificateProfile(
@@ -70,14 +71,14 @@ public struct CertificateAuthority: Sendable {
     return CertificateAuthority(certificate: certificate, key: key)
   }
 
-  /// A new key with a certificate for it.
+  /// Generates a key, and issues a certificate for it.
   public func issue(_ profile: CertificateProfile) throws(CryptoError) -> CertifiedKey {
     let key = try PrivateKey.generate()
     // Safety: the key outlives the call.
     return CertifiedKey(certificate: try unsafe issue(profile, key: key.pointer), key: key)
   }
 
-  /// Certifies a key whose private half somebody else has.
+  /// Issues a certificate for a public key whose private key is held elsewhere.
   public func issue(
     _ profile: CertificateProfile, for key: PublicKey
   ) throws(CryptoError) -> Certificate {
@@ -107,18 +108,19 @@ public struct CertificateAuthority: Sendable {
   private static func unsigned(
     _ profile: CertificateProfile, key: OpaquePointer
   ) throws(CryptoError) -> Certificate {
-    // Safety: the certificate owns what OpenSSL gave, and every call below borrows it.
-    guard let pointer = unsafe X509_new() else { throw .library(reason: takeLibraryReason()) }
+    // Safety: the certificate owns the pointer that OpenSSL returned, and every call below borrows
+    // it.
+    guard let pointer = unsafe X509_new() else { throw .library(reason: popOpenSSLError()) }
     let certificate = unsafe Certificate(owning: pointer)
     // X.509 version 3 is written as 2 (RFC 5280 section 4.1.2.1).
     guard unsafe X509_set_version(pointer, 2) == 1,
       unsafe X509_set_pubkey(pointer, key) == 1,
       unsafe copenssl_set_validity(
         pointer, profile.notBefore.milliseconds / 1000, profile.notAfter.milliseconds / 1000) == 1
-    else { throw .library(reason: takeLibraryReason()) }
+    else { throw .library(reason: popOpenSSLError()) }
     try setSerialNumber(certificate)
     guard let subject = unsafe X509_get_subject_name(pointer) else {
-      throw .library(reason: takeLibraryReason())
+      throw .library(reason: popOpenSSLError())
     }
     for organization in profile.organizations { try unsafe addName(subject, "O", organization) }
     try unsafe addName(subject, "CN", profile.commonName)
@@ -127,12 +129,12 @@ public struct CertificateAuthority: Sendable {
 
   /// 128 random bits, positive (RFC 5280 section 4.1.2.2).
   static func setSerialNumber(_ certificate: Certificate) throws(CryptoError) {
-    guard let number = unsafe BN_new() else { throw .library(reason: takeLibraryReason()) }
+    guard let number = unsafe BN_new() else { throw .library(reason: popOpenSSLError()) }
     defer { unsafe BN_free(number) }
     // The top bit is set, so that the number is never zero.
     guard unsafe BN_rand(number, 127, 0, 0) == 1,
       unsafe BN_to_ASN1_INTEGER(number, X509_get_serialNumber(certificate.pointer)) != nil
-    else { throw .library(reason: takeLibraryReason()) }
+    else { throw .library(reason: popOpenSSLError()) }
   }
 
   private static func addName(
@@ -145,25 +147,25 @@ public struct CertificateAuthority: Sendable {
     let added = unsafe X509_NAME_add_entry_by_txt(
       subject, field, MBSTRING_UTF8, bytes, Int32(clamping: bytes.count), -1, 0)
     // X.520 bounds CN and O to 64 characters.
-    guard added == 1 else { throw .invalidProfile(reason: "\(field): \(takeLibraryReason())") }
+    guard added == 1 else { throw .invalidProfile(reason: "\(field): \(popOpenSSLError())") }
   }
 
   static func setIssuer(_ leaf: Certificate, _ issuer: Certificate) throws(CryptoError) {
     guard unsafe X509_set_issuer_name(leaf.pointer, X509_get_subject_name(issuer.pointer)) == 1
-    else { throw .library(reason: takeLibraryReason()) }
+    else { throw .library(reason: popOpenSSLError()) }
   }
 
   static func extend(
     _ leaf: Certificate, _ issuer: Certificate, _ kind: Int32, _ text: String
   ) throws(CryptoError) {
     guard unsafe copenssl_add_extension(leaf.pointer, issuer.pointer, kind, text) == 1 else {
-      throw .invalidProfile(reason: "\(text): \(takeLibraryReason())")
+      throw .invalidProfile(reason: "\(text): \(popOpenSSLError())")
     }
   }
 
   static func sign(_ leaf: Certificate, with key: PrivateKey) throws(CryptoError) {
     guard unsafe copenssl_sign(leaf.pointer, key.pointer) > 0 else {
-      throw .library(reason: takeLibraryReason())
+      throw .library(reason: popOpenSSLError())
     }
   }
 }
@@ -179,7 +181,8 @@ extension CertificateProfile.Usage {
 }
 
 extension CertificateProfile {
-  /// The extension's text, in which a comma would begin another name.
+  /// Returns the subjectAltName extension's text. Names are validated, because a comma would start
+  /// another name.
   fileprivate func alternativeNames() throws(CryptoError) -> String {
     let names = hostNames.map { "DNS:" + $0 } + addresses.map { "IP:" + $0 }
     for name in names {

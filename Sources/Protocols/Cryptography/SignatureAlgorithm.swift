@@ -13,12 +13,12 @@ public struct SignatureAlgorithm: Hashable, Sendable {
     self.name = name
   }
 
-  /// Whether it has a shared secret instead of a key pair.
+  /// Whether the algorithm uses a shared secret instead of a key pair.
   public var isSymmetric: Bool { name.hasPrefix("HS") }
 
   private var digestName: String? { name == "EdDSA" ? nil : "SHA" + name.dropFirst(2) }
 
-  /// The bytes of each half of an ECDSA signature; 0 for other algorithms.
+  /// The size in bytes of each half of an ECDSA signature; 0 for other algorithms.
   private var halfBytes: Int { ["ES256": 32, "ES384": 48, "ES512": 66][name] ?? 0 }
 
   /// Whether a key has the type and the curve that the algorithm needs.
@@ -33,15 +33,15 @@ public struct SignatureAlgorithm: Hashable, Sendable {
     var output = [UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE))
     var count = 0
     // Safety: each array is borrowed for the call, and its count is given with it.
-    let made = unsafe EVP_Q_mac(
+    let result = unsafe EVP_Q_mac(
       nil, "HMAC", nil, digestName ?? "", nil, secret.array, secret.count, message.array,
       message.count, &output, Int(EVP_MAX_MD_SIZE), &count)
-    precondition(unsafe made != nil, "OpenSSL lacks HMAC")
+    precondition(unsafe result != nil, "OpenSSL lacks HMAC")
     return Bytes(Array(output[..<count]))
   }
 
   func signature(of message: Bytes, by key: PrivateKey) -> Bytes? {
-    // Safety: the buffer has the size that OpenSSL names for this key's signatures.
+    // Safety: the buffer has the maximum signature size that OpenSSL reports for this key.
     var count = unsafe Int(EVP_PKEY_get_size(key.pointer))
     var output = [UInt8](repeating: 0, count: count)
     let isSigned = unsafe withContext(key.pointer, isSigning: true) { context in
@@ -80,7 +80,7 @@ public struct SignatureAlgorithm: Hashable, Sendable {
     guard let context = unsafe EVP_MD_CTX_new() else { return false }
     defer {
       unsafe EVP_MD_CTX_free(context)
-      // An invalid signature leaves its reason in the thread's queue.
+      // An invalid signature leaves an error in the thread's OpenSSL error queue.
       ERR_clear_error()
     }
     var keyContext: OpaquePointer?

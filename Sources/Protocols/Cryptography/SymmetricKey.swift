@@ -3,9 +3,9 @@ internal import COpenSSL
 
 /// A key of 256 bits that encrypts and authenticates any number of messages.
 ///
-/// Each message has a key of its own: the HMAC-SHA256 of 16 random bytes under this one. With that
-/// it is sealed by AES-256-GCM (NIST SP 800-38D) under a nonce of zeros. Random nonces under a
-/// single key would be safe for 2^32 messages only, which a busy log writes within weeks.
+/// Each message is encrypted with its own key, the HMAC-SHA256 of 16 random bytes under this key,
+/// using AES-256-GCM (NIST SP 800-38D) and an all-zero nonce. Random nonces under a single key
+/// would be safe for only 2^32 messages, which a busy log writes within weeks.
 ///
 /// A sealed message is the 16 random bytes, the ciphertext and a tag of 16 bytes.
 public struct SymmetricKey: EncryptionKey {
@@ -34,7 +34,7 @@ public struct SymmetricKey: EncryptionKey {
     secret = key
   }
 
-  /// Tells keys apart, and gives nothing of this one away.
+  /// A fingerprint that identifies the key without revealing it.
   public var name: UInt64 {
     derive(from: "fingerprint").prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
   }
@@ -44,7 +44,7 @@ public struct SymmetricKey: EncryptionKey {
     let salt = SecureRandom.bytes(Self.saltBytes)
     var tag = [UInt8](repeating: 0, count: Self.tagBytes)
     guard let body = crypt(plain, salt: salt, context: context, tag: &tag, isSealing: true) else {
-      preconditionFailure("OpenSSL lacks AES-GCM: \(takeLibraryReason())")
+      preconditionFailure("OpenSSL lacks AES-GCM: \(popOpenSSLError())")
     }
     return Bytes(joining: [salt, body, Bytes(tag)])
   }
@@ -62,10 +62,10 @@ public struct SymmetricKey: EncryptionKey {
   private func derive(from input: Bytes) -> [UInt8] {
     var key = [UInt8](repeating: 0, count: Self.byteCount)
     // Safety: each array is borrowed for the call, and its count is given with it.
-    let made = unsafe EVP_Q_mac(
+    let result = unsafe EVP_Q_mac(
       nil, "HMAC", nil, "SHA256", nil, secret, secret.count, input.array, input.count, &key,
       Self.byteCount, nil)
-    precondition(unsafe made != nil, "OpenSSL lacks HMAC-SHA256")
+    precondition(unsafe result != nil, "OpenSSL lacks HMAC-SHA256")
     return key
   }
 
@@ -73,7 +73,8 @@ public struct SymmetricKey: EncryptionKey {
   private func crypt(
     _ input: Bytes, salt: Bytes, context: Bytes, tag: inout [UInt8], isSealing: Bool
   ) -> Bytes? {
-    // Safety: the cipher is freed here. GCM writes as many bytes as it reads, and none at its end.
+    // Safety: the cipher is freed here. GCM writes as many bytes as it reads, and none on
+    // finalization.
     let cipher = unsafe EVP_CIPHER_CTX_new()
     defer { unsafe EVP_CIPHER_CTX_free(cipher) }
     let (source, key, tagBytes) = (input.array, derive(from: salt), Int32(Self.tagBytes))

@@ -1,21 +1,21 @@
 public import Base
 
-/// The ways in which bytes fail to be a DNS message.
+/// An error in decoding a DNS message.
 public enum DNSError: Error, Hashable, Sendable {
   case endsEarly
   case badLabel(offset: Int)
-  /// A pointer does not lead backwards, or ends too long a chain of pointers.
+  /// A compression pointer does not point backwards, or the pointer chain is too long.
   case badPointer(offset: Int)
   case nameTooLong(offset: Int)
   case severalQuestions
-  /// There are several OPT records, or one that has a name.
+  /// There are several OPT records, or an OPT record has a non-root name.
   case badEDNS
 }
 
 extension DNSMessage {
   static let headerBytes = 12
 
-  /// Reads the header alone, which is enough to tell the sender that the rest is malformed.
+  /// Decodes only the header, which is enough to respond to a malformed message.
   public init?(headerOf bytes: Bytes) {
     guard bytes.count >= Self.headerBytes else { return nil }
     let bits = UInt16(bytes[2]) << 8 | UInt16(bytes[3])
@@ -24,7 +24,7 @@ extension DNSMessage {
     answer.code.number = bits & 15
   }
 
-  /// Reads a whole message. Bytes behind its last record are ignored.
+  /// Decodes a complete message. Bytes after the last record are ignored.
   public init(decoding bytes: Bytes) throws(DNSError) {
     guard let header = DNSMessage(headerOf: bytes) else { throw .endsEarly }
     self = header
@@ -37,12 +37,12 @@ extension DNSMessage {
     for _ in 0..<authorities { answer.authorities.append(try reader.record()) }
     for _ in 0..<additionals {
       let record = try reader.record()
-      if record.type == .opt { try takeEDNS(record) } else { answer.additionals.append(record) }
+      if record.type == .opt { try decodeEDNS(record) } else { answer.additionals.append(record) }
     }
   }
 
-  /// EDNS keeps its fields where other records have their class and TTL (RFC 6891 §6.1.3).
-  private mutating func takeEDNS(_ record: ResourceRecord) throws(DNSError) {
+  /// EDNS stores its fields in the record's class and TTL (RFC 6891 §6.1.3).
+  private mutating func decodeEDNS(_ record: ResourceRecord) throws(DNSError) {
     guard edns == nil, record.name == .root else { throw .badEDNS }
     edns = EDNS(wantsSignatures: record.ttlSeconds & 0x8000 != 0)
     edns?.payloadBytes = record.recordClass
@@ -51,7 +51,7 @@ extension DNSMessage {
   }
 }
 
-/// Unlike a `ByteReader`, this one can jump, as compressed names demand.
+/// Reads a DNS message. Unlike `ByteReader`, it can seek, which compressed names require.
 private struct MessageReader {
   let bytes: Bytes
   var offset: Int
@@ -72,26 +72,26 @@ private struct MessageReader {
     let ttlSeconds = try UInt32(number()) << 16 | UInt32(number())
     let length = Int(try number())
     let (end, layout) = (offset + length, owner.type.nameLayout)
-    var data = RecordData(type: owner.type, head: try take(layout.headOctets))
+    var data = RecordData(type: owner.type, head: try readBytes(layout.headOctets))
     for _ in 0..<layout.nameCount { data.names.append(try name()) }
-    data.tail = try take(end - offset)
+    data.tail = try readBytes(end - offset)
     var record = ResourceRecord(owner.name, ttlSeconds: ttlSeconds, data)
     record.recordClass = owner.recordClass
     return record
   }
 
-  /// RFC 1035 §4.1.4.
+  /// Reads a name that may be compressed (RFC 1035 §4.1.4).
   private mutating func name() throws(DNSError) -> DomainName {
     var octets: [UInt8] = []
     octets.reserveCapacity(64)
-    var behindFirstPointer: Int?
+    var offsetAfterFirstPointer: Int?
     var pointerCount = 0
     while true {
       let start = offset
       let first = Int(try octet())
       switch first {
       case 0:
-        offset = behindFirstPointer ?? offset
+        offset = offsetAfterFirstPointer ?? offset
         return DomainName(octets: octets)
       case 1...DomainName.labelOctetsMax:
         octets.append(UInt8(first))
@@ -103,7 +103,7 @@ private struct MessageReader {
         guard target < start, pointerCount <= Self.pointersMax else {
           throw .badPointer(offset: start)
         }
-        behindFirstPointer = behindFirstPointer ?? offset
+        offsetAfterFirstPointer = offsetAfterFirstPointer ?? offset
         offset = target
       default: throw .badLabel(offset: start)
       }
@@ -116,8 +116,8 @@ private struct MessageReader {
     return bytes[offset - 1]
   }
 
-  /// Copies, so that a cached record does not keep its whole message in memory.
-  private mutating func take(_ count: Int) throws(DNSError) -> Bytes {
+  /// Returns a copy, so that a cached record does not retain the whole message.
+  private mutating func readBytes(_ count: Int) throws(DNSError) -> Bytes {
     guard count >= 0, offset + count <= bytes.count else { throw .endsEarly }
     offset += count
     return Bytes(bytes[(offset - count)..<offset].array)

@@ -5,21 +5,21 @@ extension DNSMessage {
 
   /// Writes the message with compressed names into at most `bytesMax` bytes, 512...65,535.
   ///
-  /// A truncated message keeps the records that fit, since some resolvers cannot ask again by TCP.
-  /// Additional records, and the name servers that are listed behind an answer, go all or not at
-  /// all, and their loss is no truncation (RFC 2181 §9).
+  /// A truncated message keeps the records that fit, since some resolvers cannot retry over TCP.
+  /// Additional records, and name servers that accompany an answer, are included completely or not
+  /// at all; omitting them does not count as truncation (RFC 2181 §9).
   public func encoded(bytesMax: Int = streamBytesMax) -> Bytes {
     precondition((512...Self.streamBytesMax).contains(bytesMax), "the sizes that DNS allows")
     var writer = MessageWriter(bytesMax: bytesMax - (edns == nil ? 0 : Self.ednsBytes))
     writer.octets.reserveCapacity(256)
     writer.octets += repeatElement(0, count: Self.headerBytes)
     if let question { writer.write(question.name, question.type, question.recordClass) }
-    let records = writer.fit(answer.records)
+    let records = writer.writeUntilFull(answer.records)
     let needsAuthorities = records == 0 || answer.authorities.contains { $0.type != .ns }
-    var authorities = needsAuthorities ? writer.fit(answer.authorities) : 0
+    var authorities = needsAuthorities ? writer.writeUntilFull(answer.authorities) : 0
     let flags = writer.isFull ? flags.union(.truncated) : flags
-    if !needsAuthorities { authorities = writer.fitAllOrNone(answer.authorities) }
-    var additionals = writer.fitAllOrNone(answer.additionals)
+    if !needsAuthorities { authorities = writer.writeAllOrNone(answer.authorities) }
+    var additionals = writer.writeAllOrNone(answer.additionals)
     if let edns {
       writer.write(.root, .opt, edns.payloadBytes)
       writer.write((answer.code.number >> 4) << 8 | UInt16(edns.version))
@@ -38,16 +38,16 @@ private struct MessageWriter {
   let bytesMax: Int
   var octets: [UInt8] = []
   var isFull = false
-  /// The endings of the names that were written, for later names to point at. They are compared
-  /// with their case, which compression would otherwise change.
-  var endings: [(octets: ArraySlice<UInt8>, offset: UInt16)] = []
+  /// The suffixes of the names written so far, as targets of compression pointers. Comparison is
+  /// case-sensitive, so that compression preserves case.
+  var suffixes: [(octets: ArraySlice<UInt8>, offset: UInt16)] = []
 
-  /// Bounds the search. The endings that recur are among the first.
-  private static let endingsMax = 64
+  /// Limits the search. Recurring suffixes are among the first ones written.
+  private static let suffixesMax = 64
   private static let pointerMax = 0x3FFF
 
   /// Writes records until one does not fit, and returns their number.
-  mutating func fit(_ records: [ResourceRecord]) -> UInt16 {
+  mutating func writeUntilFull(_ records: [ResourceRecord]) -> UInt16 {
     var count: UInt16 = 0
     for record in records where !isFull {
       let start = octets.count
@@ -59,9 +59,9 @@ private struct MessageWriter {
   }
 
   /// Writes the records if all of them fit, and returns the number that it wrote.
-  mutating func fitAllOrNone(_ records: [ResourceRecord]) -> UInt16 {
+  mutating func writeAllOrNone(_ records: [ResourceRecord]) -> UInt16 {
     let start = octets.count
-    let count = fit(records)
+    let count = writeUntilFull(records)
     guard isFull else { return count }
     octets.removeSubrange(start...)
     return 0
@@ -87,13 +87,13 @@ private struct MessageWriter {
 
   private mutating func write(_ name: DomainName, compressed: Bool) {
     for start in name.labelStarts {
-      let ending = name.octets[start...]
-      if let known = endings.first(where: { $0.octets == ending }) {
+      let suffix = name.octets[start...]
+      if let known = suffixes.first(where: { $0.octets == suffix }) {
         if compressed { return write(0xC000 | known.offset) }
-      } else if endings.count < Self.endingsMax, octets.count <= Self.pointerMax {
-        endings.append((ending, UInt16(octets.count)))
+      } else if suffixes.count < Self.suffixesMax, octets.count <= Self.pointerMax {
+        suffixes.append((suffix, UInt16(octets.count)))
       }
-      octets += ending.prefix(1 + Int(name.octets[start]))
+      octets += suffix.prefix(1 + Int(name.octets[start]))
     }
     octets.append(0)
   }

@@ -1,6 +1,6 @@
-/// Spells any text with the characters that a URL allows (RFC 3986 §2.1).
+/// Percent-encoding of text for URLs (RFC 3986 §2.1).
 public enum PercentEncoding {
-  /// Leaves only the unreserved characters as they are (§2.3).
+  /// Encodes all characters except the unreserved ones (§2.3).
   public static func encoded(_ text: String) -> String {
     var encoded = ""
     for byte in text.utf8 {
@@ -13,34 +13,34 @@ public enum PercentEncoding {
     return encoded
   }
 
-  /// Returns nil where the bytes are no percent-encoding of UTF-8.
+  /// Returns nil if the bytes are not valid percent-encoded UTF-8.
   public static func decoded(_ bytes: ArraySlice<UInt8>, plusIsSpace: Bool) -> String? {
-    var place = bytes.startIndex
-    while place < bytes.endIndex, isPlain(bytes[place], plusIsSpace) { place += 1 }
-    if place == bytes.endIndex { return String(decoding: bytes, as: UTF8.self) }
+    var position = bytes.startIndex
+    while position < bytes.endIndex, isPlain(bytes[position], plusIsSpace) { position += 1 }
+    if position == bytes.endIndex { return String(decoding: bytes, as: UTF8.self) }
     var decoded: [UInt8] = []
     decoded.reserveCapacity(bytes.count)
-    place = bytes.startIndex
-    while place < bytes.endIndex {
-      switch bytes[place] {
+    position = bytes.startIndex
+    while position < bytes.endIndex {
+      switch bytes[position] {
       case UInt8(ascii: "%"):
-        guard place + 2 < bytes.endIndex, let high = hexDigit(bytes[place + 1]),
-          let low = hexDigit(bytes[place + 2])
+        guard position + 2 < bytes.endIndex, let high = hexDigit(bytes[position + 1]),
+          let low = hexDigit(bytes[position + 2])
         else { return nil }
         decoded.append(high << 4 | low)
-        place += 3
+        position += 3
       case UInt8(ascii: "+") where plusIsSpace:
         decoded.append(UInt8(ascii: " "))
-        place += 1
+        position += 1
       default:
-        decoded.append(bytes[place])
-        place += 1
+        decoded.append(bytes[position])
+        position += 1
       }
     }
     return String(validating: decoded, as: UTF8.self)
   }
 
-  /// Whether the byte stands for itself.
+  /// Whether the byte needs no decoding.
   private static func isPlain(_ byte: UInt8, _ plusIsSpace: Bool) -> Bool {
     byte != UInt8(ascii: "%") && byte < 0x80 && !(plusIsSpace && byte == UInt8(ascii: "+"))
   }

@@ -82,11 +82,12 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
 
   @inlinable public func bool() throws(Failure) -> Bool { try read("true or false", \.bool) }
 
-  /// Reads a whole number within the range, which must also fit in an `Int64`.
+  /// Reads an integer within the range, which must also fit in an `Int64`.
   @inlinable public func integer<Number: FixedWidthInteger>(
     in range: ClosedRange<Number> = Number.min...Number.max
   ) throws(Failure) -> Number {
-    guard let whole = value.int64, let number = Number(exactly: whole), range.contains(number)
+    guard let wideValue = value.int64, let number = Number(exactly: wideValue),
+      range.contains(number)
     else { throw expected("an integer from \(range.lowerBound) to \(range.upperBound)") }
     return number
   }

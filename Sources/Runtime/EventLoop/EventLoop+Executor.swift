@@ -1,10 +1,10 @@
 internal import Linux
 internal import Synchronization
 
-/// Async code on the loop: an actor names the loop as its `unownedExecutor`, or a task is given it
-/// as `executorPreference`; then no resume goes through the global pool.
+/// Runs async code on the loop. An actor uses the loop as its `unownedExecutor`, or a task as its
+/// `executorPreference`, so that no resumption goes through the global pool.
 extension EventLoop: SerialExecutor, TaskExecutor {
-  /// Any thread.
+  /// May be called from any thread.
   public func enqueue(_ job: consuming ExecutorJob) {
     enqueue(.job(UnownedJob(job)))
   }
@@ -21,12 +21,12 @@ extension EventLoop: SerialExecutor, TaskExecutor {
     preconditionOnLoop()
   }
 
-  /// Runs an async body on this loop and serves turns until it ends: the bridge from a program's
-  /// blocking `main`. Not from within the loop.
+  /// Runs the loop until an async body finishes on it, as a bridge from a blocking `main`. Must not
+  /// be called from within the loop.
   public func runBlocking<Value>(
     _ body: sending @escaping () async throws -> Value
   ) throws -> Value {
-    let outcome = Outcome<Value>()
+    let outcome = ResultBox<Value>()
     // Safety: `body` was sent here and runs in one task only.
     nonisolated(unsafe) let sent = body
     let task = Task(executorPreference: self) {
@@ -44,17 +44,17 @@ extension EventLoop: SerialExecutor, TaskExecutor {
 }
 
 /// Safety: written and read on the loop's thread only.
-private final class Outcome<Value>: @unchecked Sendable {
+private final class ResultBox<Value>: @unchecked Sendable {
   nonisolated(unsafe) var result: Result<Value, any Error>?
 }
 
-/// What only the loop's thread may touch, carried through closures that other threads hold.
+/// A value that only the loop's thread may access, but that closures on other threads may capture.
 public final class LoopBound<Value>: @unchecked Sendable {
-  // Safety: `value` is reached through a check of the thread only; the last release may be
-  // anywhere, so a value must not care where it ends.
+  // Safety: `value` is accessed only after a thread check. The last release may happen on any
+  // thread, so the value must tolerate that.
   private let loop: EventLoop
   private var stored: Value?
-  private var make: (() -> Value)?
+  private var factory: (() -> Value)?
 
   public init(_ value: Value, on loop: EventLoop) {
     loop.preconditionOnLoop()
@@ -62,32 +62,32 @@ public final class LoopBound<Value>: @unchecked Sendable {
     stored = value
   }
 
-  /// From any thread: the value is made on the loop when it is first reached for.
-  public init(on loop: EventLoop, _ make: sending @escaping () -> Value) {
+  /// May be called from any thread. The value is created on the loop at first access.
+  public init(on loop: EventLoop, _ factory: sending @escaping () -> Value) {
     self.loop = loop
-    self.make = make
+    self.factory = factory
   }
 
   public var value: Value {
     get {
       loop.preconditionOnLoop()
       if let stored { return stored }
-      guard let make else { preconditionFailure("a value is given or made") }
-      let made = make()
-      stored = made
-      self.make = nil
-      return made
+      guard let factory else { preconditionFailure("a value is given or made") }
+      let created = factory()
+      stored = created
+      self.factory = nil
+      return created
     }
     _modify {
       loop.preconditionOnLoop()
       if stored == nil {
-        stored = make?()
-        make = nil
+        stored = factory?()
+        factory = nil
       }
-      // Taken out, so that a collection in it is changed in place.
-      guard var taken = stored.take() else { preconditionFailure("reached for while it changes") }
-      defer { stored = taken }
-      yield &taken
+      // Move the value out, so that a collection in it is mutated in place.
+      guard var current = stored.take() else { preconditionFailure("reached for while it changes") }
+      defer { stored = current }
+      yield &current
     }
   }
 }

@@ -1,74 +1,76 @@
 internal import Base
 
-/// What a connection has to send, in order. Short writes are gathered; long ones stay where they
-/// lie, for others may be sent the same bytes.
+/// The unsent output of a connection. Small writes are coalesced. Large ones are not copied,
+/// because the same bytes may be sent to other connections.
 struct UnsentOutput {
-  /// Before `gathered`.
-  private var pieces = Deque<Bytes>()
-  private var gathered = ByteBuffer()
-  /// Bytes at the front that the kernel has taken.
+  /// The chunks to send before `coalesced`.
+  private var chunks = Deque<Bytes>()
+  private var coalesced = ByteBuffer()
+  /// The bytes at the front that the kernel has already accepted.
   private var sentCount = 0
-  /// Bytes that the kernel has not taken.
+  /// The bytes that the kernel has not accepted yet.
   private(set) var count = 0
 
   private enum Bounds {
-    /// A burst's storage is not kept: connections are many, and mostly idle.
-    static let keptBytes = 16 << 10
+    /// Larger buffers are released after a burst, because there are many connections and most are
+    /// idle.
+    static let retainedBytes = 16 << 10
   }
 
   var isEmpty: Bool { count == 0 }
 
   mutating func append(_ bytes: Bytes) {
     count += bytes.count
-    guard bytes.count >= Limits.sharedBytesMin else { return gathered.write(bytes) }
-    closeGathered()
-    pieces.append(bytes)
+    guard bytes.count >= Limits.sharedBytesMin else { return coalesced.write(bytes) }
+    sealCoalesced()
+    chunks.append(bytes)
   }
 
-  /// Empties `buffer`, whose storage is taken over where nothing is gathered.
+  /// Empties `buffer`, taking over its storage if `coalesced` is empty.
   mutating func append(_ buffer: inout ByteBuffer) {
     count += buffer.count
-    if gathered.isEmpty {
-      swap(&gathered, &buffer)
+    if coalesced.isEmpty {
+      swap(&coalesced, &buffer)
     } else if buffer.count >= Limits.sharedBytesMin {
-      closeGathered()
-      pieces.append(buffer.take())
+      sealCoalesced()
+      chunks.append(buffer.take())
     } else {
-      gathered.write(0..<buffer.count, of: buffer)
+      coalesced.write(0..<buffer.count, of: buffer)
       buffer.removeAll()
     }
   }
 
-  /// What is gathered becomes a piece, behind which another one may stand.
-  private mutating func closeGathered() {
-    if !gathered.isEmpty { pieces.append(gathered.take()) }
+  /// Turns the coalesced bytes into a chunk, so that another chunk can follow.
+  private mutating func sealCoalesced() {
+    if !coalesced.isEmpty { chunks.append(coalesced.take()) }
   }
 
-  /// Lends the next bytes that lie together.
-  func withFirst<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
-    // Safety: the borrowed bytes are lent during the call; `sentCount` is below their count.
-    if let piece = pieces.first {
-      return unsafe piece.withUnsafeBytes {
+  /// Calls `body` with the next contiguous bytes.
+  func withFirstChunk<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
+    // Safety: the bytes are borrowed only during the call, and `sentCount` is less than their
+    // count.
+    if let chunk = chunks.first {
+      return unsafe chunk.withUnsafeBytes {
         unsafe body(UnsafeRawBufferPointer(rebasing: $0[sentCount...]))
       }
     }
-    return unsafe gathered.withUnsafeBytes {
+    return unsafe coalesced.withUnsafeBytes {
       unsafe body(UnsafeRawBufferPointer(rebasing: $0[sentCount...]))
     }
   }
 
-  /// The kernel has taken bytes of those that `withFirst` lent.
-  mutating func taken(_ taken: Int) {
-    sentCount += taken
-    count -= taken
-    if let piece = pieces.first {
-      guard sentCount == piece.count else { return }
-      _ = pieces.popFirst()
-    } else if sentCount == gathered.count {
-      gathered.removeAll(keepingCapacity: gathered.count <= Bounds.keptBytes)
+  /// Removes bytes that the kernel has accepted from those passed by `withFirstChunk`.
+  mutating func consume(_ consume: Int) {
+    sentCount += consume
+    count -= consume
+    if let chunk = chunks.first {
+      guard sentCount == chunk.count else { return }
+      _ = chunks.popFirst()
+    } else if sentCount == coalesced.count {
+      coalesced.removeAll(keepingCapacity: coalesced.count <= Bounds.retainedBytes)
     } else {
-      // What comes next is not put behind bytes that are sent.
-      return closeGathered()
+      // Do not append new output to a partially sent buffer.
+      return sealCoalesced()
     }
     sentCount = 0
   }

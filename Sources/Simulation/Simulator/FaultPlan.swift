@@ -4,7 +4,7 @@ import KVStore
 import StoreServerCore
 import WAL
 
-/// How rough one seed is: sizes, times and the chances of each fault.
+/// The parameters of one seed: sizes, durations and fault probabilities.
 struct FaultPlan {
   enum Fault: CaseIterable {
     case crash, crashAtEffect, crashOfAll, partition, oneWay, clog, pause, breakLink, diskStall
@@ -16,20 +16,21 @@ struct FaultPlan {
   let heartbeat: Duration
   let faultTime: Duration
   let healingTime = Duration.seconds(8)
-  /// What sizes are multiplied with: objects of the control plane are larger than the workload's.
+  /// The multiplier for sizes. Control plane objects are larger than those of the key-value
+  /// workload.
   private let scale: Int
-  /// The faults of this seed: a few kinds at a time find more than all at once.
+  /// The fault kinds of this seed. A few kinds at a time find more bugs than all together.
   let faults: [Fault]
   let pauseBetweenFaults: Int
   let frameLoss: Ratio
-  /// How often a watch stream of a component falls behind the others of its connection, as when its
-  /// window is full.
-  let streamHolds: Ratio
+  /// How often a component's watch stream lags behind the others on its connection, as if its
+  /// flow-control window were full.
+  let streamDelayRate: Ratio
   let watches: [WatchCreateRequest]
   private let segmentBytes: Int
   private let checkpointLogBytes: UInt64
   private let logTailBytes: Int
-  /// Half of the seeds keep all history but what clients compact.
+  /// The auto-compaction retention. It is nil for half of the seeds, so that only clients compact.
   let retention: Duration?
 
   init(random: inout PRNG) {
@@ -38,13 +39,15 @@ struct FaultPlan {
     memberCount = random.chance(Ratio(1, in: 12)) ? 1 : 3
     clientCount = 3 + random.below(3)
     faultTime = .seconds(8 + random.below(10))
-    let wanted = random.below(5)
+    let faultKindCount = random.below(5)
     var chosen: [Fault] = []
-    for _ in 0..<wanted { chosen.append(Fault.allCases[random.below(Fault.allCases.count)]) }
+    for _ in 0..<faultKindCount {
+      chosen.append(Fault.allCases[random.below(Fault.allCases.count)])
+    }
     faults = chosen
     pauseBetweenFaults = 300 + random.below(2_500)
     frameLoss = random.chance(Ratio(1, in: 2)) ? .never : Ratio(1, in: 200)
-    streamHolds = .never
+    streamDelayRate = .never
     segmentBytes = (80 << 10) + (16 << 10) * random.below(4)
     checkpointLogBytes = (8 << 10) << random.below(4)
     logTailBytes = random.chance(Ratio(1, in: 2)) ? 0 : 4 << 10
@@ -56,9 +59,9 @@ struct FaultPlan {
     retention = Self.retention([300, 1_000, 2_000], &random)
   }
 
-  /// The store under a control plane: larger requests, and faults that it must come back from by
-  /// itself.
-  init(controlPlane random: inout PRNG, isUndisturbed: Bool) {
+  /// Creates the plan for a store under a control plane: larger requests, and only faults from
+  /// which the store recovers by itself.
+  init(controlPlane random: inout PRNG, isFaultFree: Bool) {
     let kinds: [Fault] = [
       .crashAtEffect, .crashOfAll, .partition, .oneWay, .clog, .pause, .breakLink, .diskStall,
       .syncError, .slowLink,
@@ -68,12 +71,12 @@ struct FaultPlan {
     memberCount = random.chance(Ratio(1, in: 12)) ? 1 : 3
     clientCount = 0
     faultTime = .seconds(0)
-    let wanted = random.below(3)
-    let chosen = (0..<wanted).map { _ in kinds[random.below(kinds.count)] }
-    faults = isUndisturbed ? [] : chosen
+    let faultKindCount = random.below(3)
+    let chosen = (0..<faultKindCount).map { _ in kinds[random.below(kinds.count)] }
+    faults = isFaultFree ? [] : chosen
     pauseBetweenFaults = 2_000 + random.below(8_000)
-    frameLoss = random.chance(Ratio(3, in: 4)) || isUndisturbed ? .never : Ratio(1, in: 200)
-    streamHolds = isUndisturbed ? .never : Ratio(1, in: 40)
+    frameLoss = random.chance(Ratio(3, in: 4)) || isFaultFree ? .never : Ratio(1, in: 200)
+    streamDelayRate = isFaultFree ? .never : Ratio(1, in: 40)
     segmentBytes = 512 << 10
     checkpointLogBytes = (128 << 10) << random.below(4)
     logTailBytes = random.chance(Ratio(1, in: 2)) ? 0 : 64 << 10
@@ -86,8 +89,8 @@ struct FaultPlan {
     return random.chance(Ratio(1, in: 2)) ? .milliseconds(chosen) : nil
   }
 
-  /// Small bounds, so that segments turn, checkpoints come and peers need snapshots.
-  func shrink(_ configuration: inout MemberConfiguration) {
+  /// Sets small limits, so that segments rotate, checkpoints are written and peers need snapshots.
+  func applySmallLimits(_ configuration: inout MemberConfiguration) {
     configuration.heartbeat = heartbeat
     configuration.wal.segmentBytes = segmentBytes
     configuration.wal.batchBytesMax = scale * 8 << 10
@@ -96,27 +99,27 @@ struct FaultPlan {
     if let retention { configuration.limits.autoCompaction = .periodic(retention: retention) }
     configuration.limits.checkpointLogBytes = checkpointLogBytes
     configuration.logTailBytesMax = logTailBytes
-    configuration.logLackedBytesMax = 4 * logTailBytes
+    configuration.logCatchUpBytesMax = 4 * logTailBytes
     configuration.limits.snapshotChunkBytes = scale * 1 << 10
     configuration.limits.checkpointWriteBytes = scale * 4 << 10
-    configuration.limits.appliedBytesPerTurn = scale * 2 << 10
-    configuration.limits.readBytesPerTurn = scale * 4 << 10
-    configuration.limits.deletedKeysPerTurn = scale * 2
-    configuration.limits.compactionBytesPerTurn = scale * 2 << 10
+    configuration.limits.appliedBytesPerStep = scale * 2 << 10
+    configuration.limits.readBytesPerStep = scale * 4 << 10
+    configuration.limits.deletedKeysPerStep = scale * 2
+    configuration.limits.compactionBytesPerStep = scale * 2 << 10
     configuration.limits.hashCheckPeriod = .seconds(2 * scale)
-    configuration.limits.promisesWritePeriod = .seconds(scale)
+    configuration.limits.watermarkWritePeriod = .seconds(scale)
     if !watches.isEmpty { configuration.limits.watchProgressPeriod = .milliseconds(300) }
     configuration.keySpace.segmentBytes = scale * 4 << 10
   }
 }
 
-extension World {
+extension SimulationWorld {
   func injectFault() {
-    guard !isCalm, !plan.faults.isEmpty else { return }
+    guard !isFaultFree, !plan.faults.isEmpty else { return }
     let fault = plan.faults[random.below(plan.faults.count)]
     counters.faults += 1
     inject(fault, at: random.below(hosts.count))
-    queue.plan(.fault, after: .milliseconds(random.below(2 * plan.pauseBetweenFaults)))
+    queue.schedule(.fault, after: .milliseconds(random.below(2 * plan.pauseBetweenFaults)))
   }
 
   private func inject(_ fault: FaultPlan.Fault, at number: Int) {
@@ -140,7 +143,7 @@ extension World {
       host.disk.syncsToFail = 1
     case .slowLink:
       for peer in hosts.indices where peer != number {
-        links[number][peer].slowness = .milliseconds(random.below(120))
+        links[number][peer].extraLatency = .milliseconds(random.below(120))
       }
     case .clockJump: host.wallOffset += Int64(random.below(7_200_000)) - 3_600_000
     case .slowDisk:
@@ -152,7 +155,7 @@ extension World {
     }
   }
 
-  /// Cuts one machine off; its connections break if the cut lasts.
+  /// Partitions one host. Its connections may also break.
   private func partition(_ number: Int, isOneWay: Bool) {
     let isBlocked = random.chance(Ratio(2, in: 3))
     for peer in hosts.indices where peer != number {
@@ -162,7 +165,7 @@ extension World {
     }
   }
 
-  /// Frames wait, then all arrive at once.
+  /// Toggles blocking of outgoing frames. Blocked frames are queued and later arrive together.
   private func clog(_ number: Int) {
     for peer in hosts.indices where peer != number {
       let isBlocked = !links[number][peer].isBlocked
@@ -170,16 +173,16 @@ extension World {
     }
   }
 
-  private func pause(_ host: Host) {
+  private func pause(_ host: SimulatedHost) {
     guard host.member != nil, !host.isPaused else { return }
     host.isPaused = true
-    queue.plan(.unpause(host: host.number), after: .milliseconds(100 + random.below(4_000)))
+    queue.schedule(.unpause(host: host.number), after: .milliseconds(100 + random.below(4_000)))
   }
 
-  /// The faults end: what is down starts, what is cut is joined, what is full is emptied.
+  /// Ends the faults: starts stopped members, repairs partitions and frees full disks.
   func heal() {
-    isCalm = true
-    calmSince = queue.now
+    isFaultFree = true
+    faultFreeSince = queue.now
     for host in hosts {
       host.effectsBeforeCrash = nil
       host.disk.capacityBytes = .max
@@ -190,11 +193,11 @@ extension World {
       setDiskHung(false, of: host)
       unpause(host.number)
       for peer in hosts.indices where peer != host.number {
-        links[host.number][peer].slowness = .zero
+        links[host.number][peer].extraLatency = .zero
         links[host.number][peer].bytesPerSecond = nil
         setBlocked(false, from: host.number, to: peer)
       }
-      queue.plan(.start(host: host.number), after: .milliseconds(100))
+      queue.schedule(.start(host: host.number), after: .milliseconds(100))
     }
   }
 }

@@ -1,42 +1,43 @@
 import Base
 import StoreServerCore
 
-/// One direction of what lies between two machines.
-struct Link {
-  /// Counts connections; a frame of an earlier one never arrives.
+/// One direction of the network link between two hosts.
+struct SimulatedLink {
+  /// The number of the current connection. Frames of an earlier connection are dropped.
   var connection = 0
   var isUp = false
-  /// The end here has not been told yet that the connection broke.
-  var isBreakUnseen = false
-  /// Nothing passes: frames wait, and the connection breaks if it lasts.
+  /// Whether this end has not been notified of a broken connection yet.
+  var isDisconnectPending = false
+  /// Whether the link is blocked. Frames are held, and a long block may break the connection.
   var isBlocked = false
-  var held: [Frame] = []
-  /// Frames of one connection arrive in order.
+  var heldFrames: [SimulatedFrame] = []
+  /// The arrival time of the last frame, which keeps frames in order.
   var lastArrival = Instant(nanoseconds: 0)
-  /// How many frames this connection has taken.
+  /// The number of frames sent on this connection.
   var sentCount = 0
-  /// What this direction adds to every frame.
-  var slowness = Duration.zero
+  /// The additional latency of every frame.
+  var extraLatency = Duration.zero
   /// The bandwidth; nil if it is unlimited.
   var bytesPerSecond: Int?
 }
 
-/// Bytes under way between two members.
-struct Frame {
+/// A message in flight between two members.
+struct SimulatedFrame {
   let source: Int
   let target: Int
   let connection: Int
   let bytes: Bytes
 }
 
-extension World {
+extension SimulationWorld {
   func send(_ bytes: Bytes, from source: Int, to target: Int) {
     guard hosts.indices.contains(target), target != source else { return }
     guard links[source][target].isUp else { return }
     links[source][target].sentCount += 1
-    // A full queue drops what it cannot take, and that of a new connection is empty.
-    if !isCalm, links[source][target].sentCount > 8, random.chance(plan.frameLoss) { return }
-    let delay = .microseconds(100 + random.below(400)) + links[source][target].slowness
+    // Simulates drops from a full send queue. The queue of a new connection is empty, so its first
+    // frames are never dropped.
+    if !isFaultFree, links[source][target].sentCount > 8, random.chance(plan.frameLoss) { return }
+    let delay = .microseconds(100 + random.below(400)) + links[source][target].extraLatency
     var arrival = max(queue.now + delay, links[source][target].lastArrival)
     if let rate = links[source][target].bytesPerSecond {
       // The sender's queue is full.
@@ -44,26 +45,26 @@ extension World {
       arrival = arrival + .microseconds(bytes.count * 1_000_000 / rate)
     }
     links[source][target].lastArrival = arrival
-    let frame = Frame(
+    let frame = SimulatedFrame(
       source: source, target: target, connection: links[source][target].connection, bytes: bytes)
-    queue.plan(.frame(frame), at: arrival)
+    queue.schedule(.frame(frame), at: arrival)
   }
 
-  func arrive(_ frame: Frame) {
+  func deliverFrame(_ frame: SimulatedFrame) {
     let link = links[frame.source][frame.target]
     guard link.isUp, link.connection == frame.connection else { return }
     if link.isBlocked {
-      links[frame.source][frame.target].held.append(frame)
+      links[frame.source][frame.target].heldFrames.append(frame)
       return
     }
     counters.frames += 1
-    give(hosts[frame.target], .received(frame.bytes, from: hosts[frame.source].id))
+    deliver(hosts[frame.target], .received(frame.bytes, from: hosts[frame.source].id))
   }
 
   // MARK: - Connections
 
-  func planConnect(_ one: Int, _ other: Int) {
-    queue.plan(
+  func scheduleConnect(_ one: Int, _ other: Int) {
+    queue.schedule(
       .connect(min(one, other), max(one, other)), after: .milliseconds(5 + random.below(100)))
   }
 
@@ -73,60 +74,63 @@ extension World {
     }
     let isReady =
       !links[one][other].isBlocked && !links[other][one].isBlocked
-      && !links[one][other].isBreakUnseen && !links[other][one].isBreakUnseen
-    guard isReady, hosts[one].talks(to: hosts[other]), hosts[other].talks(to: hosts[one]) else {
-      for (caller, called) in [(hosts[one], hosts[other]), (hosts[other], hosts[one])] where isReady
+      && !links[one][other].isDisconnectPending && !links[other][one].isDisconnectPending
+    guard isReady, hosts[one].acceptsConnection(to: hosts[other]),
+      hosts[other].acceptsConnection(to: hosts[one])
+    else {
+      for (caller, callee) in [(hosts[one], hosts[other]), (hosts[other], hosts[one])] where isReady
       {
-        if called.member?.peers.dismissed.contains(caller.id) == true { give(caller, .dismissed) }
-        // The caller dials the machine under the id of a member that was there before.
-        if !caller.talks(to: called), let roster = called.member?.listedRoster {
-          give(caller, .heardOf(roster))
+        if callee.member?.peers.removed.contains(caller.id) == true { deliver(caller, .removed) }
+        // The caller dials the host with the ID of a former member.
+        if !caller.acceptsConnection(to: callee), let memberList = callee.member?.reportedMemberList
+        {
+          deliver(caller, .memberListReceived(memberList))
         }
       }
-      planConnect(one, other)
+      scheduleConnect(one, other)
       return
     }
     for (source, target) in [(one, other), (other, one)] {
       links[source][target].connection += 1
       links[source][target].isUp = true
       links[source][target].sentCount = 0
-      links[source][target].held = []
+      links[source][target].heldFrames = []
     }
-    give(hosts[one], .connected(hosts[other].id))
-    give(hosts[other], .connected(hosts[one].id))
+    deliver(hosts[one], .connected(hosts[other].id))
+    deliver(hosts[other], .connected(hosts[one].id))
   }
 
-  /// Each end notices in its own time; what was under way is lost.
+  /// Breaks a connection. Frames in flight are lost, and each end notices after its own delay.
   func breakLink(_ one: Int, _ other: Int) {
     guard links[one][other].isUp else { return }
     for (source, target) in [(one, other), (other, one)] {
       links[source][target].isUp = false
-      links[source][target].held = []
+      links[source][target].heldFrames = []
       guard hosts[source].member != nil else { continue }
-      links[source][target].isBreakUnseen = true
-      // A reset is seen at once, a machine that went silent after a while.
+      links[source][target].isDisconnectPending = true
+      // A reset is detected immediately, and an unresponsive host only after a while.
       let delay = random.chance(Ratio(3, in: 4)) ? random.below(20) : random.below(3_000)
-      queue.plan(
+      queue.schedule(
         .disconnected(
           host: source, peer: target, connection: links[source][target].connection),
         after: .milliseconds(delay))
     }
-    planConnect(one, other)
+    scheduleConnect(one, other)
   }
 
-  func noticeBreak(at host: Int, of peer: Int, _ connection: Int) {
-    guard links[host][peer].connection == connection, links[host][peer].isBreakUnseen else {
+  func detectDisconnect(at host: Int, of peer: Int, _ connection: Int) {
+    guard links[host][peer].connection == connection, links[host][peer].isDisconnectPending else {
       return
     }
-    links[host][peer].isBreakUnseen = false
-    give(hosts[host], .disconnected(hosts[peer].id))
+    links[host][peer].isDisconnectPending = false
+    deliver(hosts[host], .disconnected(hosts[peer].id))
   }
 
   func setBlocked(_ isBlocked: Bool, from source: Int, to target: Int) {
     links[source][target].isBlocked = isBlocked
     guard !isBlocked else { return }
-    let held = links[source][target].held
-    links[source][target].held = []
-    for frame in held { arrive(frame) }
+    let heldFrames = links[source][target].heldFrames
+    links[source][target].heldFrames = []
+    for frame in heldFrames { deliverFrame(frame) }
   }
 }

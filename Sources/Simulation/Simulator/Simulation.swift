@@ -5,10 +5,10 @@ import Raft
 import StoreClientCore
 import WAL
 
-/// Real members under simulated clocks, disks, networks and clients: one seed, one run, always the
-/// same.
+/// Runs real members with simulated clocks, disks, networks and clients. A seed always produces the
+/// same run.
 public enum Simulation {
-  /// How much happened, to see that faults were met and things got done.
+  /// Counters that show that faults occurred and work was done.
   public struct Counters: Equatable, Sendable {
     public var starts = 0
     public var crashes = 0
@@ -16,27 +16,27 @@ public enum Simulation {
     public var faults = 0
     public var frames = 0
     public var calls = 0
-    public var answers = 0
-    public var refusals = 0
-    public var unanswered = 0
+    public var responses = 0
+    public var rejections = 0
+    public var unknownOutcomes = 0
     public var events = 0
     public var samples = 0
-    /// Answers to calls that came as soon as a member had started.
-    public var firstAnswers = 0
-    /// Compactions that a leader proposed by itself, and those of anybody that members finished.
+    /// Responses to calls that were sent immediately after a member started.
+    public var firstResponses = 0
+    /// Compactions that a leader proposed automatically, and all compactions that members finished.
     public var autoCompactions = 0
     public var compactions = 0
     public var checkpoints = 0
     public var snapshots = 0
     public var leaseEnds = 0
     public var searchSteps = 0
-    /// Members that were removed, and whose successors joined.
+    /// Members that were removed and replaced.
     public var replacements = 0
-    /// Members that were refused because their disks were older copies.
+    /// Members that were rejected because their disks were older copies.
     public var rollbacks = 0
     /// Snapshots that were installed while another member was in the middle of a compaction.
     public var snapshotsInCompaction = 0
-    /// Restores and rescues.
+    /// Disaster recoveries, from a backup or a surviving member.
     public var disasters = 0
     /// Files that were damaged, reads that found damage, and checkpoints repaired from a peer.
     public var corruptions = 0
@@ -49,31 +49,31 @@ public enum Simulation {
     public init() {}
   }
 
-  /// A lie told to the members or to the clients, which the checkers must notice.
-  public enum Sabotage: Hashable, Sendable, CaseIterable {
-    /// The disk says that it synced, and did not.
+  /// Deliberately incorrect behavior of the environment, which the checkers must detect.
+  public enum Misbehavior: Hashable, Sendable, CaseIterable {
+    /// The disk acknowledges syncs without performing them.
     case syncsLost
-    /// Reads are asked to be serializable behind the client's back.
+    /// Linearizable reads are silently changed to serializable.
     case readsStale
     /// Writes reach the member twice.
     case writesRepeated
     /// Some watch responses are lost on an open connection.
     case eventsLost
-    /// Leases are granted for a second less than the client asked for and was told.
+    /// Leases are granted for one second less than the client requested.
     case leasesShortened
     /// A restart finds an older state of the disk.
     case diskSwapped
-    /// History goes that is to be kept.
+    /// History that should be retained is compacted.
     case historyCut
-    /// Members keep all history that no client compacts, though they are to compact it.
+    /// Members skip automatic compaction although it is configured.
     case historyHoarded
   }
 
   public struct Report: Equatable, Sendable {
     public let seed: UInt64
-    /// A hash of everything that happened: equal in every run of the seed by the same program.
+    /// A hash of all events. It is the same for every run of a seed with the same binary.
     public let trace: UInt64
-    /// What a checker refuses, in words; empty where the run was right.
+    /// The violations that the checkers found; empty if the run passed.
     public let violations: [String]
     public let counters: Counters
     /// Terms that had a leader.
@@ -81,7 +81,7 @@ public enum Simulation {
     public let revision: Int64
   }
 
-  /// The names of the mistakes that checkers must find.
+  /// The names of the deliberate bugs that the checkers must detect.
   public static let plantedBugs =
     RaftPlantedBug.allCases.map(\.rawValue) + StorePlantedBug.allCases.map(\.rawValue)
     + KeySpacePlantedBug.allCases.map(\.rawValue) + ClientPlantedBug.allCases.map(\.rawValue)
@@ -92,7 +92,7 @@ public enum Simulation {
   ]
 
   /// Runs one seed with one of `plantedBugs`.
-  public static func run(seed: UInt64, planted name: String) -> Report {
+  public static func run(seed: UInt64, plantedBug name: String) -> Report {
     let world =
       accessBugs.contains(name)
       ? accessWorld(seed: seed) : world(seed: seed, replacesMembers: seed % 3 == 0)
@@ -105,9 +105,11 @@ public enum Simulation {
     return run(world, seed)
   }
 
-  /// Runs one seed, always in the same way. Without a sabotage, every third seed replaces members.
-  public static func run(seed: UInt64, sabotage: Sabotage? = nil) -> Report {
-    guard sabotage == nil else { return run(World(seed: seed, sabotage: sabotage), seed) }
+  /// Runs one seed deterministically. Without `misbehavior`, every third seed replaces members.
+  public static func run(seed: UInt64, misbehavior: Misbehavior? = nil) -> Report {
+    guard misbehavior == nil else {
+      return run(SimulationWorld(seed: seed, misbehavior: misbehavior), seed)
+    }
     return run(world(seed: seed, replacesMembers: seed % 3 == 0), seed)
   }
 
@@ -120,24 +122,24 @@ public enum Simulation {
   /// Runs one seed in which users contend for a lock and lose permissions.
   public static func runAccess(seed: UInt64) -> Report { run(accessWorld(seed: seed), seed) }
 
-  private static func accessWorld(seed: UInt64) -> World {
-    let world = World(seed: seed, sabotage: nil)
+  private static func accessWorld(seed: UInt64) -> SimulationWorld {
+    let world = SimulationWorld(seed: seed, misbehavior: nil)
     world.access = AccessScenario(in: world)
     return world
   }
 
-  private static func world(seed: UInt64, replacesMembers: Bool) -> World {
+  private static func world(seed: UInt64, replacesMembers: Bool) -> SimulationWorld {
     var random = PRNG(seed: seed)
     var plan = FaultPlan(random: &random)
     if replacesMembers { plan.memberCount = 3 }
-    let world = World(plan: plan, random: random, sabotage: nil)
+    let world = SimulationWorld(plan: plan, random: random, misbehavior: nil)
     if replacesMembers { world.administrator = Administrator(of: world) }
     if seed % 3 == 1, !replacesMembers, plan.memberCount > 1 {
       world.corruption = Corruption(of: world)
     }
     if seed % 4 == 1 {
       let isRescue = seed % 8 == 5 && plan.memberCount > 1
-      world.disaster = Disaster(isRescue ? .rescue : .restore, of: world)
+      world.disaster = DisasterRecovery(isRescue ? .rescue : .restore, of: world)
     }
     if seed % 4 == 2 { world.diskScenario = .allSlow }
     if seed % 4 == 3, plan.memberCount > 1 { world.diskScenario = .oneHung }
@@ -145,7 +147,7 @@ public enum Simulation {
     return world
   }
 
-  private static func run(_ world: World, _ seed: UInt64) -> Report {
+  private static func run(_ world: SimulationWorld, _ seed: UInt64) -> Report {
     if let access = world.access { access.run() } else { world.run() }
     return Report(
       seed: seed, trace: world.trace.value, violations: world.violations,

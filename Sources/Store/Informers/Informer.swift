@@ -1,39 +1,40 @@
 public import Base
 public import EtcdAPI
 
-/// Follows the keys of the store that start with a prefix: lists them as of one revision, and
-/// watches what happens from the next one on.
+/// Lists the store's keys with a prefix at one revision, then watches them from the next revision.
 ///
-///     beginListing --> listing --last page--> follow --> following --compacted--> listing
-///                         ^                                  |
-///                         +----------- pausing <--refused----+
+///     startListing --> listing --last page--> startWatch --> watching --compacted--> listing
+///                         ^                                     |
+///                         +----------- backingOff <--rejected---+
 ///
-/// Whatever the store says about them goes to `take`, whose answer says what to do next; so does
-/// `due` when time has passed. What follows from the keys holds up to `revision`.
+/// Pass each store response to `handle`, and call `dueAction` when time has passed. Both return the
+/// next action. The reported state is current up to `revision`.
 ///
-/// One that is to tell of the past follows without a list: `beginPast`.
+/// To replay history, `startReplay` starts a watch without a list.
 public struct Informer: Sendable {
-  public enum Next: Equatable, Sendable {
-    /// Ask for these keys, and hand in the answer. A request of no revision begins a list: the
-    /// pages of an earlier one are void.
+  public enum Action: Equatable, Sendable {
+    /// Send this request and pass its result to `handle`. A request without a revision starts a new
+    /// list, which invalidates earlier pages.
     case list(RangeRequest)
-    /// What was kept of a whole list, in the order of the keys. Begin the watch of `follow`.
+    /// The list is complete; these are the retained keys, in order. Start the watch with
+    /// `startWatch`.
     case listed([KeyValue])
-    /// What has happened since; nothing where only `revision` has moved.
+    /// The changes since the last action. Empty if only `revision` advanced.
     case changed([Change])
-    /// Ask how far this watch is.
+    /// Request a progress notification for this watch.
     case requestProgress(StoreWatchID)
-    /// The store refuses, and gives this reason; nil where it said nothing. `due` lists anew.
+    /// The request failed with this status, or nil if there was no response. `dueAction` starts a
+    /// new list after a backoff.
     case pause(EtcdStatus?)
   }
 
-  /// One key as the store has it now; nil for one that is gone.
+  /// A change of one key. The value is nil if the key was deleted.
   public struct Change: Hashable, Sendable {
     public let key: Bytes
     public let value: KeyValue?
-    /// When it happened; 0 for a key that a list lacks.
+    /// The revision of the change, or 0 for a key that is missing from a list.
     public let revision: Int64
-    /// The key's value before this change; only an informer that began with `beginPast` has it.
+    /// The key's previous value. Set only if the informer was started with `startReplay`.
     public let previous: KeyValue?
 
     public init(
@@ -47,67 +48,69 @@ public struct Informer: Sendable {
   }
 
   private enum Phase: Sendable {
-    /// Before the first list, and between a list's last page and `follow`.
+    /// Before the first list, and between a list's last page and `startWatch`.
     case idle
     case listing(Listing)
-    case pausing(until: Instant)
-    case following(StoreWatchID)
+    case backingOff(until: Instant)
+    case watching(StoreWatchID)
   }
 
-  /// A list in pages, all of the first page's revision.
+  /// A paginated list, read at the revision of its first page.
   private struct Listing: Sendable {
-    /// 0: not known before the first page.
+    /// The revision, or 0 before the first page.
     var revision: Int64 = 0
     var found: [KeyValue] = []
   }
 
-  /// Keys in one answer.
+  /// The maximum number of keys per page.
   public static let pageKeysMax: Int64 = 500
-  /// Between two requests for progress to a member that lags behind.
-  public static let progressPause = Duration.milliseconds(20)
+  /// The interval between progress requests to a lagging member.
+  public static let progressRequestInterval = Duration.milliseconds(20)
 
   public let prefix: Bytes
-  /// Whoever takes the pages as they come needs none of them again: only the last one is held.
-  public var keepsPages = true
-  /// Everything up to it was given out; 0 before the first list.
+  /// Whether all pages are retained. If false, only the last page is, for callers that process
+  /// pages as they arrive.
+  public var accumulatesPages = true
+  /// The revision up to which all changes were reported, or 0 before the first list.
   public private(set) var revision: Int64 = 0
-  public private(set) var lastHeard: Instant?
+  public private(set) var lastResponseAt: Instant?
   public private(set) var listCount: UInt64 = 0
-  private let watched: Bytes
-  private var isOfOneKey = false
+  private let watchedPrefix: Bytes
+  private var isSingleKey = false
   private let backoff: Backoff
   private var phase = Phase.idle
   private var failures = 0
-  /// Somebody waits until it is reached.
-  private var wanted: Int64 = 0
-  private var isAskedForProgress = false
-  private var askAgain: Instant?
+  /// The revision that a caller is waiting for.
+  private var targetRevision: Int64 = 0
+  private var isProgressRequested = false
+  private var nextProgressRequestAt: Instant?
 
-  /// `watched`: the longer prefix of those whose changes are of interest, where not all are.
-  /// `backoff`: between failures.
+  /// `watchedPrefix` is an optional longer prefix that restricts the watch. `backoff` is applied
+  /// between failures.
   public init(
-    _ prefix: Bytes, watching watched: Bytes? = nil,
+    _ prefix: Bytes, watching watchedPrefix: Bytes? = nil,
     backoff: Backoff = Backoff(first: .milliseconds(100), longest: .seconds(5))
   ) {
     self.prefix = prefix
-    self.watched = watched ?? prefix
+    self.watchedPrefix = watchedPrefix ?? prefix
     self.backoff = backoff
   }
 
-  /// Follows this key alone, and none that only starts with it.
+  /// Creates an informer for exactly this key, not for a prefix.
   public init(key: Bytes) {
     self.init(key)
-    isOfOneKey = true
+    isSingleKey = true
   }
 
   public var isListed: Bool { revision > 0 }
 
-  /// The watch that it follows; nil while it has none.
+  /// The active watch, or nil if there is none.
   public var watch: StoreWatchID? {
-    if case .following(let watch) = phase { watch } else { nil }
+    if case .watching(let watch) = phase { watch } else { nil }
   }
 
-  /// Ends it for good. It counts as having reached every revision, so that nobody waits for it.
+  /// Stops the informer permanently. It counts as having reached every revision, so that no caller
+  /// waits for it.
   public mutating func retire() {
     phase = .idle
     revision = .max
@@ -115,72 +118,73 @@ public struct Informer: Sendable {
 
   // MARK: - Time
 
-  /// When `due` has something to say.
+  /// The time at which `dueAction` next returns an action.
   public var nextDue: Instant? {
     switch phase {
-    case .pausing(let until): until
+    case .backingOff(let until): until
     case .idle, .listing: nil
-    case .following: revision < wanted ? askAgain : nil
+    case .watching: revision < targetRevision ? nextProgressRequestAt : nil
     }
   }
 
-  /// Says which step is due because time has passed, without any word from the store.
-  public mutating func due(now: Instant) -> Next? {
+  /// Returns the action that is due because time has passed, if any.
+  public mutating func dueAction(now: Instant) -> Action? {
     switch phase {
-    case .pausing(let until) where until <= now: return beginListing()
-    case .following(let watch) where revision < wanted && !isAskedForProgress:
-      if let askAgain, now < askAgain { return nil }
-      askAgain = nil
-      isAskedForProgress = true
+    case .backingOff(let until) where until <= now: return startListing()
+    case .watching(let watch) where revision < targetRevision && !isProgressRequested:
+      if let nextProgressRequestAt, now < nextProgressRequestAt { return nil }
+      nextProgressRequestAt = nil
+      isProgressRequested = true
       return .requestProgress(watch)
-    case .idle, .listing, .pausing, .following: return nil
+    case .idle, .listing, .backingOff, .watching: return nil
     }
   }
 
-  /// Somebody needs everything up to `revision`, which the store had already.
-  public mutating func want(_ revision: Int64) {
-    wanted = max(wanted, revision)
+  /// Requests that the informer catch up to `revision`, which the store has already reached.
+  public mutating func requireRevision(_ revision: Int64) {
+    targetRevision = max(targetRevision, revision)
   }
 
   // MARK: - Listing
 
-  public mutating func beginListing() -> Next {
+  public mutating func startListing() -> Action {
     phase = .listing(Listing())
-    (isAskedForProgress, askAgain) = (false, nil)
+    (isProgressRequested, nextProgressRequestAt) = (false, nil)
     return .list(request(Listing()))
   }
 
   private func request(_ listing: Listing) -> RangeRequest {
-    var request = isOfOneKey ? RangeRequest(key: prefix) : RangeRequest(prefix: prefix)
+    var request = isSingleKey ? RangeRequest(key: prefix) : RangeRequest(prefix: prefix)
     if let last = listing.found.last { request.key = Bytes(last.key.array + [0]) }
     request.limit = Self.pageKeysMax
     request.revision = listing.revision
     return request
   }
 
-  /// Takes the answer to what `list` asked for.
-  public mutating func take(
-    _ answer: StoreResult, now: Instant, random: inout PRNG
-  ) -> Next {
-    // It answers a list that was given up.
+  /// Handles the result of a `list` request.
+  public mutating func handle(
+    _ result: StoreResult, now: Instant, random: inout PRNG
+  ) -> Action {
+    // Ignore the result of an abandoned list.
     guard case .listing(let listing) = phase else { return .changed([]) }
-    switch answer {
+    switch result {
     case .range(let page):
-      // Else the phase would hold what was found too, and each page would copy all of it.
+      // Otherwise the phase would also reference the accumulated keys, and each page would copy
+      // them all.
       phase = .idle
-      lastHeard = now
-      return take(page, of: listing)
-    // The pages' revision is gone: from the first one again.
-    case .refused(.compacted): return beginListing()
-    case .refused(let status): return pause(status, now: now, random: &random)
+      lastResponseAt = now
+      return handle(page, of: listing)
+    // The list's revision was compacted, so restart from the first page.
+    case .rejected(.compacted): return startListing()
+    case .rejected(let status): return backOff(status, now: now, random: &random)
     case .unknown, .txn, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
-      return pause(nil, now: now, random: &random)
+      return backOff(nil, now: now, random: &random)
     }
   }
 
-  private mutating func take(_ page: RangeResponse, of listing: consuming Listing) -> Next {
+  private mutating func handle(_ page: RangeResponse, of listing: consuming Listing) -> Action {
     if listing.revision == 0 { listing.revision = page.header?.revision ?? 0 }
-    if keepsPages { listing.found += page.kvs } else { listing.found = page.kvs }
+    if accumulatesPages { listing.found += page.kvs } else { listing.found = page.kvs }
     if page.more && !page.kvs.isEmpty {
       let next = request(listing)
       phase = .listing(listing)
@@ -191,57 +195,60 @@ public struct Informer: Sendable {
     return .listed(listing.found)
   }
 
-  /// What failed together is not to be tried again together.
-  private mutating func pause(
+  /// Backs off with jitter, so that informers that failed together do not retry together.
+  private mutating func backOff(
     _ reason: EtcdStatus?, now: Instant, random: inout PRNG
-  ) -> Next {
+  ) -> Action {
     failures += 1
-    (isAskedForProgress, askAgain) = (false, nil)
-    phase = .pausing(until: now + backoff.delay(afterFailures: failures, random: &random))
+    (isProgressRequested, nextProgressRequestAt) = (false, nil)
+    phase = .backingOff(until: now + backoff.delay(afterFailures: failures, random: &random))
     return .pause(reason)
   }
 
-  // MARK: - Following
+  // MARK: - Watching
 
-  public mutating func follow(_ watch: StoreWatchID) -> WatchCreateRequest {
-    phase = .following(watch)
+  public mutating func startWatch(_ watch: StoreWatchID) -> WatchCreateRequest {
+    phase = .watching(watch)
     var request = WatchCreateRequest(
-      prefix: watched, startRevision: min(revision, .max - 1) + 1)
-    if isOfOneKey { request.rangeEnd = Bytes() }
-    // An idle watch's start then moves with the store, ahead of compactions.
+      prefix: watchedPrefix, startRevision: min(revision, .max - 1) + 1)
+    if isSingleKey { request.rangeEnd = Bytes() }
+    // Progress notifications keep an idle watch's resume revision ahead of compactions.
     request.progressNotify = true
     return request
   }
 
-  /// Follows from an older revision on, without a list: each change comes with what it replaced.
-  public mutating func beginPast(
+  /// Starts a watch after an older revision, without a list. Each change includes the previous
+  /// value.
+  public mutating func startReplay(
     after revision: Int64, _ watch: StoreWatchID
   ) -> WatchCreateRequest {
     self.revision = revision
-    var request = follow(watch)
+    var request = startWatch(watch)
     request.prevKv = true
     return request
   }
 
-  /// Takes what `watch` brings.
-  public mutating func take(
+  /// Handles a delivery of `watch`.
+  public mutating func handle(
     _ delivery: StoreDelivery, now: Instant, random: inout PRNG
-  ) -> Next {
+  ) -> Action {
     switch delivery {
     case .events(let delivered, let events):
-      return .changed(take(events: events, upTo: delivered, now: now))
-    // What happened meanwhile is found by a list.
-    case .compacted: return beginListing()
-    case .ended(let status): return pause(status, now: now, random: &random)
+      return .changed(handle(events: events, upTo: delivered, now: now))
+    // A new list recovers the missed changes.
+    case .compacted: return startListing()
+    case .ended(let status): return backOff(status, now: now, random: &random)
     }
   }
 
-  /// Takes whole revisions; gives the changes that are news.
-  public mutating func take(
+  /// Handles the events of complete revisions and returns the changes that were not reported
+  /// before.
+  public mutating func handle(
     events: [Event], upTo delivered: Int64, now: Instant
   ) -> [Change] {
-    lastHeard = now
-    // Not with the list: a watch that is refused after each list must not make lists by the dozen.
+    lastResponseAt = now
+    // Reset here, not after a list, so that a watch that is rejected after every list still backs
+    // off.
     failures = 0
     var changes: [Change] = []
     for event in events {
@@ -252,10 +259,10 @@ public struct Informer: Sendable {
           previous: event.prevKv))
     }
     revision = max(revision, delivered)
-    if events.isEmpty && isAskedForProgress {
-      isAskedForProgress = false
-      // A member that lags behind answers for what it has: it is asked again, in a while.
-      if revision < wanted { askAgain = now + Self.progressPause }
+    if events.isEmpty && isProgressRequested {
+      isProgressRequested = false
+      // A lagging member reports only its own revision, so request progress again later.
+      if revision < targetRevision { nextProgressRequestAt = now + Self.progressRequestInterval }
     }
     return changes
   }

@@ -1,22 +1,22 @@
 import Base
 
-/// A queue that takes from each group in turn, and keeps the order within a group.
+/// A queue that serves its groups in round-robin order, and is FIFO within each group.
 struct RoundRobinQueue<Element: Sendable>: Sendable {
   private var groups: [String: Deque<Element>] = [:]
-  /// The groups that have elements, in the order of their turns.
-  private var turns = Deque<String>()
+  /// The non-empty groups, in round-robin order.
+  private var groupOrder = Deque<String>()
   private(set) var count = 0
 
   mutating func append(_ element: Element, to group: String) {
-    if groups[group] == nil { turns.append(group) }
+    if groups[group] == nil { groupOrder.append(group) }
     groups[group, default: Deque()].append(element)
     count += 1
   }
 
   mutating func popFirst() -> Element? {
-    guard let group = turns.popFirst() else { return nil }
+    guard let group = groupOrder.popFirst() else { return nil }
     let element = groups[group]?.popFirst()
-    if groups[group]?.isEmpty == true { groups[group] = nil } else { turns.append(group) }
+    if groups[group]?.isEmpty == true { groups[group] = nil } else { groupOrder.append(group) }
     count -= 1
     return element
   }

@@ -2,48 +2,49 @@ import Base
 import EtcdAPI
 import Protobuf
 
-/// Writes one response message into a buffer, or nothing where nobody waits for it here.
+/// Writes one response message into a buffer. Writes nothing if no client of this member waits for
+/// it.
 struct ResponseWriter {
-  /// Which header a response carries: inside a Txn only the revision, and in a nested TxnResponse
-  /// not even that, as etcd answers.
+  /// The header that a response carries. As in etcd, it has only the revision inside a Txn, and is
+  /// empty in a nested TxnResponse.
   enum HeaderForm {
-    case whole
+    case full
     case nested
     case empty
   }
 
   var buffer = ByteBuffer()
   private let header: ResponseHeader
-  var isWanted = true
-  /// Where the response to the current transaction begins.
+  var isEnabled = true
+  /// The offset at which the current transaction's response starts.
   private var transactionStart = 0
-  /// Ranges of the current transaction were skipped, so its response must not be sent.
+  /// Whether ranges of the current transaction were skipped, so that its response must not be sent.
   private(set) var isTooLarge = false
 
   /// A small transaction can read the same large range thousands of times.
   static let bufferBytesMax = 256 << 20
 
-  /// The caller swaps its buffer in and out: a copy would be written to anew.
+  /// The caller swaps its buffer in and out, to avoid copy-on-write.
   init(_ header: ResponseHeader) {
     self.header = header
   }
 
-  mutating func beginTransaction() {
+  mutating func startTransaction() {
     (transactionStart, isTooLarge) = (buffer.count, false)
   }
 
-  /// Returns whether a further range of the transaction may be written. The buffer is shared, and a
-  /// small response does not fail because of those before it.
+  /// Returns whether another range of the transaction may be written. The buffer is shared, so a
+  /// small response is allowed even if earlier responses have filled it.
   mutating func admitRange() -> Bool {
     isTooLarge = buffer.count > max(Self.bufferBytesMax, transactionStart + (1 << 20))
     return !isTooLarge
   }
 
-  /// `field` is 1 in every message of etcd's.
-  mutating func writeHeader(_ revision: Int64, _ form: HeaderForm = .whole, field: UInt32 = 1) {
-    guard isWanted else { return }
+  /// Writes the response header. It is field 1 in all etcd messages.
+  mutating func writeHeader(_ revision: Int64, _ form: HeaderForm = .full, field: UInt32 = 1) {
+    guard isEnabled else { return }
     switch form {
-    case .whole:
+    case .full:
       var header = self.header
       header.revision = revision
       buffer.write(message: header, field: field)
@@ -53,39 +54,39 @@ struct ResponseWriter {
   }
 
   mutating func write(_ number: Int64, field: UInt32) {
-    guard isWanted, number != 0 else { return }
+    guard isEnabled, number != 0 else { return }
     buffer.write(varint: UInt64(bitPattern: number), field: field)
   }
 
   mutating func write(_ flag: Bool, field: UInt32) {
-    guard isWanted, flag else { return }
+    guard isEnabled, flag else { return }
     buffer.write(varint: 1, field: field)
   }
 
   mutating func write(_ record: LogRecord, field: UInt8) {
-    guard isWanted else { return }
+    guard isEnabled else { return }
     record.write(into: &buffer, field: field)
   }
 
   mutating func write(bytes: Bytes, field: UInt32) {
-    guard isWanted else { return }
+    guard isEnabled else { return }
     buffer.write(bytes: bytes, field: field)
   }
 
   mutating func write<Message: ProtobufMessage>(message: Message, field: UInt32) {
-    guard isWanted else { return }
+    guard isEnabled else { return }
     buffer.write(message: message, field: field)
   }
 
-  /// Begins an embedded message; `end` closes it.
-  mutating func begin(field: UInt8) -> Int {
-    guard isWanted else { return 0 }
+  /// Starts an embedded message, which `endMessage` closes.
+  mutating func startMessage(field: UInt8) -> Int {
+    guard isEnabled else { return 0 }
     buffer.write(field << 3 | 2)
     return buffer.beginNested()
   }
 
-  mutating func end(_ position: Int) {
-    guard isWanted else { return }
+  mutating func endMessage(_ position: Int) {
+    guard isEnabled else { return }
     buffer.endNested(position)
   }
 }

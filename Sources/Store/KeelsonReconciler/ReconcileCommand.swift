@@ -14,7 +14,7 @@ package enum ReconcileCommand {
   /// Runs `keelson reconcile` and returns its exit code.
   package static func runProgram(_ arguments: [String]) -> Int32 {
     run(programFlags, arguments) { (operands, options, loop) throws(Store.Failure) in
-      try Program(operands, options).runner(on: loop)
+      try ReconcilerProgram(operands, options).runner(on: loop)
     }
   }
 
@@ -86,7 +86,7 @@ package enum ReconcileCommand {
     do {
       try requireUTF8Arguments()
       let values = try flags.parse(arguments, environment: flags.connectionVariables)
-      // Without the separator, the program's flags could be taken for ours.
+      // Without the separator, the program's flags could be mistaken for this command's.
       let expected = flags.operands.isEmpty ? 0 : arguments.dropFirst(own.count + 1).count
       if values.operands.count > expected {
         let advice = flags.operands.isEmpty ? "" : ": the program must follow --"

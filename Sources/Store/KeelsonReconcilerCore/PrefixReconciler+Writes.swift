@@ -4,7 +4,7 @@ import Informers
 
 /// The transactions that store the marker and the result of a job.
 extension PrefixReconciler {
-  /// The most bytes of an output and a desired value in one transaction.
+  /// The maximum combined size of an output and a desired value in one transaction.
   private static let recordedBytesMax = outputBytesMax + (256 << 10)
   private static let errorBytesMax = 1024
 
@@ -16,7 +16,7 @@ extension PrefixReconciler {
     var record = ReconcileRecord(Bytes())
     (record.revision, record.batchKeys) = (job.desiredRevision, job.batchKeys)
     jobs[key]?.recordedResult = nil
-    // A job that has a recorded result already was refused as too large.
+    // If the job already has a recorded result, its previous write was rejected as too large.
     if let value = job.desired?.value, value.count + output.count <= Self.recordedBytesMax,
       job.recordedResult == nil
     {
@@ -24,7 +24,7 @@ extension PrefixReconciler {
       jobs[key]?.recordedResult = (output, due)
     }
     convergedKeys[key] = .some(due)
-    let outcome = WorkQueue<Bytes>.Outcome.done(lookAgain: due.map { $0 - now })
+    let outcome = WorkQueue<Bytes>.Outcome.done(requeueAfter: due.map { $0 - now })
     let actual = entry(key, in: .actual)
     var operations = [put(record.encoded, at: key, in: .markers)]
     if actual?.value != output {
@@ -48,9 +48,9 @@ extension PrefixReconciler {
     write(key, job, if: [], [put(record.encoded, at: key, in: .markers)])
   }
 
-  /// Deletes the actual key and the marker. If the key is desired again, it is queued already.
+  /// Deletes the actual key and the marker. If the key is desired again, it is already queued.
   mutating func delete(_ key: Bytes, _ job: Job) {
-    jobs[key]?.phase = .writing(.done(lookAgain: nil))
+    jobs[key]?.phase = .writing(.done(requeueAfter: nil))
     uncertainMarkers.insert(key)
     write(
       key, job, if: [],
@@ -59,8 +59,8 @@ extension PrefixReconciler {
 
   // MARK: - Transactions
 
-  /// Sends a transaction whose first operation changes the marker. The compare of the marker keeps
-  /// a delayed transaction from undoing a later one.
+  /// Sends a transaction whose first operation changes the marker. Comparing the marker's revision
+  /// prevents a delayed transaction from undoing a later one.
   mutating func write(
     _ key: Bytes, _ job: Job, if compares: [Compare], _ operations: [RequestOp.Request]
   ) {
@@ -79,7 +79,7 @@ extension PrefixReconciler {
       preconditionFailure("stepping down drops all writes")
     }
     if case .txn(let response) = result, response.succeeded {
-      return committed(key, job, response)
+      return writeCommitted(key, job, response)
     }
     (ownWrites[key], convergedKeys[key]) = (nil, nil)
     // The store's `--max-request-bytes` may be lower than the default.
@@ -101,11 +101,12 @@ extension PrefixReconciler {
     finish(key, .failed)
   }
 
-  private mutating func committed(_ key: Bytes, _ job: Job, _ response: TxnResponse) {
+  private mutating func writeCommitted(_ key: Bytes, _ job: Job, _ response: TxnResponse) {
     let revision = response.header?.revision ?? 0
     uncertainMarkers.remove(key)
     jobs[key]?.markerRevision = revision
-    jobs[key]?.needs.append(.init(informer: Source.markers.rawValue, revision: revision))
+    jobs[key]?.requiredRevisions.append(
+      .init(informer: Source.markers.rawValue, revision: revision))
     guard case .writing(let outcome) = job.phase else { return startRun(key) }
     let changedActual =
       switch response.responses.dropFirst().first?.response {
@@ -115,7 +116,8 @@ extension PrefixReconciler {
       case .range?, .txn?, nil: false
       }
     if changedActual {
-      jobs[key]?.needs.append(.init(informer: Source.actual.rawValue, revision: revision))
+      jobs[key]?.requiredRevisions.append(
+        .init(informer: Source.actual.rawValue, revision: revision))
       counters.writes += 1
     }
     finish(key, outcome)
@@ -136,7 +138,7 @@ extension PrefixReconciler {
 }
 
 extension EtcdStatus {
-  /// Whether the store or gRPC refused a request for its size.
+  /// Whether the store or gRPC rejected a request because of its size.
   fileprivate var isRequestTooLarge: Bool {
     self == .requestTooLarge || (code == 8 && text.contains(bytes: "message larger than max"))
   }

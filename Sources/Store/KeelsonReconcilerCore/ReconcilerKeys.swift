@@ -6,7 +6,7 @@ import EtcdAPI
 ///     DESIRED<key>                           the input, which others write
 ///     ACTUAL<key>                            the output
 ///     /reconcilers/<ACTUAL>/desired          the desired prefix of this actual prefix
-///     /reconcilers/<ACTUAL>/election/<lease> one key for each running copy
+///     /reconcilers/<ACTUAL>/election/<lease> one key for each running replica
 ///     /reconcilers/<ACTUAL>/keys/<key>       a marker from the first run to the deletion
 ///
 /// The state prefix is derived from the percent-encoded actual prefix, so all processes that write
@@ -76,16 +76,17 @@ public struct ReconcilerKeys: Hashable, Sendable {
   /// Returns the keys of every reconciler that could write this actual prefix, or a prefix for each
   /// host below it. One exists if its `binding` has its `bindingValue`.
   public static func candidates(desired: Bytes, actual: Bytes) -> [ReconcilerKeys] {
-    guard let desired = desired.utf8, let whole = actual.utf8 else { return [] }
-    var places: [(actual: String, host: String?)] = [(whole, nil), (whole, "HOST")]
-    if whole.hasSuffix(bytes: "/"),
+    guard let desired = desired.utf8, let actualText = actual.utf8 else { return [] }
+    var locations: [(actual: String, host: String?)] = [(actualText, nil), (actualText, "HOST")]
+    if actualText.hasSuffix(bytes: "/"),
       let (base, host) = actual.prefix(actual.count - 1).text.split(atLast: "/")
     {
-      places.append((base + "/", String(host)))
+      locations.append((base + "/", String(host)))
     }
-    return places.flatMap { place in
+    return locations.flatMap { location in
       [false, true].compactMap {
-        try? ReconcilerKeys(desired: desired, actual: place.actual, isBatch: $0, host: place.host)
+        try? ReconcilerKeys(
+          desired: desired, actual: location.actual, isBatch: $0, host: location.host)
       }
     }
   }
@@ -94,7 +95,8 @@ public struct ReconcilerKeys: Hashable, Sendable {
     Bytes("/reconcilers/\(actual.array.map(percentEncoded).joined())/")
   }
 
-  /// Reads a key of each reconciler whose actual prefix is a part or an extension of this one.
+  /// A query for one key of each reconciler whose actual prefix is a prefix or an extension of this
+  /// one.
   var overlapQuery: TxnRequest {
     let encoded = state.prefix(state.count - 1)
     let extensions = [
@@ -126,7 +128,8 @@ public struct ReconcilerKeys: Hashable, Sendable {
   public var markers: Bytes { Bytes(joining: [hostState, "keys/"]) }
 
   /// Returns whether a key can be passed unchanged in a `String` and an environment variable. An
-  /// empty key is refused, because a script would then act on `directory/$KEY` as a whole.
+  /// empty key is rejected, because a script that uses `directory/$KEY` would act on the entire
+  /// directory.
   public static func isSupported(_ key: Bytes) -> Bool {
     (1...keyBytesMax).contains(key.count) && key.firstOffset { $0 == 0 } == nil && key.utf8 != nil
   }

@@ -4,7 +4,7 @@ import StoreClient
 import StoreCommands
 
 extension Store {
-  /// A lock that this client holds. It has the keys of `etcdctl lock` and `etcdctl elect`.
+  /// A lock that this client holds. It uses the same keys as `etcdctl lock` and `etcdctl elect`.
   public struct Lock: Hashable, Sendable {
     public let key: String
     /// A number that is larger for each later holder.
@@ -34,7 +34,7 @@ extension Store {
 
   /// Returns the key and the value of a lock's holder, or nil if nobody holds the lock.
   public func holder(ofLock name: String) async throws(Failure) -> Entry? {
-    var oldest = RangeRequest(prefix: Candidate.prefix(of: name))
+    var oldest = RangeRequest(prefix: LockCandidate.prefix(of: name))
     (oldest.sortTarget, oldest.sortOrder, oldest.limit) = (.create, .ascend, 1)
     return try await request { try await $0.range(oldest) }.kvs.first.map(Entry.init)
   }
@@ -44,7 +44,7 @@ extension Store {
     _ body: @escaping @Sendable (Lock) async throws -> Value
   ) async throws -> Value {
     let lease = try await grantLease(seconds: leaseSeconds)
-    let candidate = Candidate(name: name, lease: lease.id, client: client)
+    let candidate = LockCandidate(name: name, lease: lease.id, client: client)
     let result = await firstResult(
       of: {
         let held = try await self.request { _ in try await candidate.acquire(value: value) }
@@ -54,7 +54,7 @@ extension Store {
         }.get()
       },
       while: { try await self.request { _ in try await candidate.renew() } })
-    // A new task is not cancelled. If the request fails, the lease expires instead.
+    // A new task does not inherit cancellation. If the request fails, the lease expires instead.
     await Task { try? await revoke(lease) }.value
     return try result.get()
   }

@@ -1,17 +1,17 @@
 import Base
 
-/// Append messages sent to one follower and not yet accepted, counted in payload bytes.
+/// Tracks the unacknowledged append messages to one follower and their total payload size.
 struct Inflights {
   private(set) var bytes = 0
   private var messages = Deque<(last: LogIndex, bytes: Int)>()
 
-  mutating func sent(through last: LogIndex, bytes added: Int) {
+  mutating func add(through last: LogIndex, bytes added: Int) {
     messages.append((last, added))
     bytes += added
   }
 
-  /// The follower holds everything up to `match`.
-  mutating func accepted(through match: LogIndex) {
+  /// Removes the messages that the follower has acknowledged, up to index `match`.
+  mutating func acknowledge(through match: LogIndex) {
     while let first = messages.first, first.last <= match {
       bytes -= first.bytes
       _ = messages.popFirst()

@@ -1,15 +1,16 @@
 public import Base
 
-/// What a majority of voters, or of both halves during joint consensus, agrees on (thesis §4.3).
+/// Quorum calculations. A quorum is a majority of the voters, or during joint consensus a majority
+/// of both the incoming and the outgoing voters (thesis §4.3).
 public enum Quorum {
   public enum Outcome: Hashable, Sendable {
     case won
     case lost
-    /// Votes that could decide it are missing.
-    case open
+    /// The missing votes can still decide the election.
+    case pending
   }
 
-  /// The greatest index that a majority of each half has reached; zero where nobody votes.
+  /// Returns the highest index that a quorum has reached, or zero if there are no voters.
   public static func committedIndex(
     of configuration: ClusterConfiguration, match: (NodeID) -> LogIndex
   ) -> LogIndex {
@@ -19,7 +20,7 @@ public enum Quorum {
     return min(incoming, majorityIndex(of: configuration.outgoing, match: match))
   }
 
-  /// Whether an election with these votes is decided; nil is a vote not yet known.
+  /// Returns the outcome of an election. `vote` returns nil for a voter that has not responded.
   public static func outcome(
     of configuration: ClusterConfiguration, vote: (NodeID) -> Bool?
   ) -> Outcome {
@@ -28,29 +29,29 @@ public enum Quorum {
     guard !configuration.outgoing.isEmpty else { return incoming }
     let outgoing = majorityOutcome(of: configuration.outgoing, vote: vote)
     if incoming == .lost || outgoing == .lost { return .lost }
-    return incoming == .won && outgoing == .won ? .won : .open
+    return incoming == .won && outgoing == .won ? .won : .pending
   }
 
-  /// Quadratic in the voters, who are few: it allocates nothing, and every acknowledgement asks it.
+  /// Runs for every acknowledgement, so it avoids allocation. It is quadratic, but voters are few.
   private static func majorityIndex(
     of voters: [NodeID], match: (NodeID) -> LogIndex
   ) -> LogIndex {
-    let needed = voters.count / 2 + 1
-    var greatest = LogIndex.zero
+    let majority = voters.count / 2 + 1
+    var highest = LogIndex.zero
     for voter in voters {
       let index = match(voter)
-      guard index > greatest else { continue }
+      guard index > highest else { continue }
       var reached = 0
       for other in voters where match(other) >= index { reached += 1 }
-      if reached >= needed { greatest = index }
+      if reached >= majority { highest = index }
     }
-    return greatest
+    return highest
   }
 
   private static func majorityOutcome(
     of voters: [NodeID], vote: (NodeID) -> Bool?
   ) -> Outcome {
-    let needed = voters.count / 2 + 1
+    let majority = voters.count / 2 + 1
     var granted = 0
     var missing = 0
     for voter in voters {
@@ -60,7 +61,7 @@ public enum Quorum {
       case nil: missing += 1
       }
     }
-    if granted >= needed { return .won }
-    return granted + missing >= needed ? .open : .lost
+    if granted >= majority { return .won }
+    return granted + missing >= majority ? .pending : .lost
   }
 }

@@ -1,13 +1,14 @@
 import Base
 
 extension RaftNode {
-  /// Raft §5.1: a later term makes a follower, an earlier one is refused; then by kind.
+  /// Handles a message from a peer. A higher term makes this node a follower, and a lower term is
+  /// rejected (Raft §5.1).
   mutating func receive(_ message: Message, into effects: inout [RaftEffect]) {
     guard message.to == id, message.from != id else { return }
     if message.term > hardState.term {
-      guard adopt(message, into: &effects) else { return }
+      guard handleHigherTerm(message, into: &effects) else { return }
     } else if message.term < hardState.term {
-      refuseOld(message, into: &effects)
+      rejectStaleMessage(message, into: &effects)
       return
     }
     switch message.body {
@@ -25,23 +26,26 @@ extension RaftNode {
       receiveFromFollower(message, into: &effects)
     case .timeoutNow:
       receiveTimeoutNow(into: &effects)
-    case .readIndex(let name):
-      receiveReadIndex(name, from: message.from, into: &effects)
-    case .readIndexResponse(let name, let index):
-      receiveReadIndexResponse(name, index, into: &effects)
+    case .readIndex(let requestID):
+      receiveReadIndex(requestID, from: message.from, into: &effects)
+    case .readIndexResponse(let requestID, let index):
+      receiveReadIndexResponse(requestID, index, into: &effects)
     }
   }
 
-  /// Follows a message into its later term. False: the message ends here.
-  private mutating func adopt(_ message: Message, into effects: inout [RaftEffect]) -> Bool {
+  /// Adopts the higher term of a message if necessary. Returns false if the message must be
+  /// ignored.
+  private mutating func handleHigherTerm(_ message: Message, into effects: inout [RaftEffect])
+    -> Bool
+  {
     var sender: NodeID?
     switch message.body {
     case .preVote, .preVoteResponse(granted: true):
-      // They name a term that nobody entered yet.
+      // These messages carry a term that no node has started yet.
       return true
     case .vote(_, let isTransfer):
-      // Thesis §4.2.3: a member that was removed must not disturb those that hear their leader.
-      if hearsLeader, !isTransfer { return false }
+      // A removed member must not disrupt nodes that have an active leader (thesis §4.2.3).
+      if isInLeaderLease, !isTransfer { return false }
     case .append, .commit, .heartbeat, .snapshot, .timeoutNow:
       sender = message.from
     case .preVoteResponse(granted: false), .voteResponse, .appendAccepted, .appendRejected,
@@ -52,10 +56,10 @@ extension RaftNode {
     return true
   }
 
-  private mutating func refuseOld(_ message: Message, into effects: inout [RaftEffect]) {
+  private mutating func rejectStaleMessage(_ message: Message, into effects: inout [RaftEffect]) {
     switch message.body {
     case .append, .commit, .heartbeat, .snapshot:
-      // Tells a leader that was cut off of the term that went on without it.
+      // The response carries the current term, which makes a stale leader step down.
       send(.heartbeatResponse(read: 0), to: message.from, into: &effects)
     case .preVote:
       send(.preVoteResponse(granted: false), to: message.from, into: &effects)
@@ -70,7 +74,7 @@ extension RaftNode {
   private mutating func receiveFromLeader(
     _ message: Message, into effects: inout [RaftEffect]
   ) {
-    // Two leaders of one term cannot be (Raft §5.2): such a message is forged or damaged.
+    // A term has at most one leader (Raft §5.2), so such a message is forged or corrupt.
     if role == .leader { return }
     if leader == nil {
       becomeFollower(term: hardState.term, leader: message.from, into: &effects)
@@ -101,16 +105,17 @@ extension RaftNode {
     leadership.progress[position].isActive = true
     switch message.body {
     case .appendAccepted(let match):
-      // No node accepted what this leader does not hold: damaged or forged.
+      // A follower cannot accept entries that this leader lacks, so such a message is forged or
+      // corrupt.
       guard match <= log.last.index else { return }
-      appendAccepted(at: position, match: match, into: &effects)
+      handleAppendAccepted(at: position, match: match, into: &effects)
     case .appendRejected(let rejected, let hint):
-      appendRejected(at: position, rejected: rejected, hint: hint, into: &effects)
+      handleAppendRejected(at: position, rejected: rejected, hint: hint, into: &effects)
     case .heartbeatResponse(let read):
-      heartbeatAnswered(at: position, read: read, into: &effects)
+      handleHeartbeatResponse(at: position, read: read, into: &effects)
     case .snapshotInstalled(let match):
       guard match <= log.last.index else { return }
-      leadership.progress[position].snapshotInstalled(through: match)
+      leadership.progress[position].handleSnapshotInstalled(through: match)
       advanceCommit(into: &effects)
       if role == .leader { replicate(to: position, into: &effects) }
     case .preVote, .preVoteResponse, .vote, .voteResponse, .append, .commit, .heartbeat, .snapshot,

@@ -1,12 +1,12 @@
 import Base
 
-/// What is legal in one role only.
-enum State {
-  case follower(Following)
+/// The role of a Raft node, with the state that exists only in that role.
+enum RoleState {
+  case follower(FollowerState)
   case preCandidate(Campaign)
   case candidate(Campaign)
-  case leader(Leadership)
-  /// A value was taken out to be changed in place.
+  case leader(LeaderState)
+  /// A placeholder while the associated value is moved out to be modified in place.
   case inMutation
 
   var role: Role {
@@ -20,17 +20,17 @@ enum State {
   }
 }
 
-/// A follower, and the reads that it asked its leader to confirm.
-struct Following {
+/// The state of a follower: its leader, and the reads that it forwarded to the leader.
+struct FollowerState {
   struct ForwardedRead {
-    let name: ReadContext
+    let requestID: ReadContext
     let context: ReadContext
-    /// Ticks since it was sent.
-    var age = 0
+    /// The number of ticks since the read was sent.
+    var elapsedTicks = 0
   }
 
   let leader: NodeID?
-  /// In order of arrival.
+  /// The pending forwarded reads, in order of arrival.
   var reads: [ForwardedRead] = []
 
   init(leader: NodeID?) {
@@ -38,18 +38,18 @@ struct Following {
   }
 }
 
-/// Votes of one election or pre-vote.
+/// The votes of one election or pre-vote.
 struct Campaign {
-  /// Who answered, and what; one answer each.
+  /// The responses received, at most one per voter.
   var votes: [(voter: NodeID, isGranted: Bool)] = []
-  /// A leader asked for it.
+  /// Whether a leader requested this election to transfer leadership.
   let isTransfer: Bool
-  /// The store effect that makes the own vote durable; nil once it counts, and in a pre-vote.
-  var ownVote: StoreSequence?
+  /// The persist request for this node's own vote. Nil once the vote is counted, and in a pre-vote.
+  var ownVotePersist: PersistSequence?
 
-  init(isTransfer: Bool, ownVote: StoreSequence? = nil) {
+  init(isTransfer: Bool, ownVotePersist: PersistSequence? = nil) {
     self.isTransfer = isTransfer
-    self.ownVote = ownVote
+    self.ownVotePersist = ownVotePersist
   }
 
   mutating func record(_ voter: NodeID, isGranted: Bool) {
@@ -62,21 +62,22 @@ struct Campaign {
   }
 }
 
-/// A leader's term of office.
-struct Leadership {
+/// The state of a leader during one term.
+struct LeaderState {
   struct Transfer {
     let target: NodeID
     var elapsed = 0
   }
 
-  /// The other members, voters and learners, ascending.
+  /// The progress of the other voters and learners, sorted by ID.
   var progress: [Progress]
-  /// The index of the empty entry that began the term: nothing counts as committed before it is.
-  let termStart: LogIndex
+  /// The index of the term's first, empty entry. The commit index may be stale until it is
+  /// committed.
+  let termStartIndex: LogIndex
   var heartbeatElapsed = 0
-  var rounds = ReadRounds()
+  var readRounds = ReadRounds()
   var transfer: Transfer?
-  /// Payload bytes behind the commit index.
+  /// The payload size of the entries after the commit index.
   var uncommittedBytes = 0
 
   func position(of peer: NodeID) -> Int? {
@@ -84,24 +85,24 @@ struct Leadership {
   }
 }
 
-/// A snapshot that the owner is receiving, and from whom.
+/// A snapshot that the application is receiving, and the leader that sends it.
 struct SnapshotOffer: Equatable {
   let metadata: SnapshotMetadata
   let leader: NodeID
 }
 
 extension RaftNode {
-  /// The leadership, changed in place: without taking it out, each change would copy its arrays.
-  var leadership: Leadership {
+  /// The leader state. It is moved out of `state` during modification, to avoid copying its arrays.
+  var leadership: LeaderState {
     get {
-      guard case .leader(let leading) = state else { preconditionFailure("not the leader") }
-      return leading
+      guard case .leader(let leaderState) = state else { preconditionFailure("not the leader") }
+      return leaderState
     }
     _modify {
-      guard case .leader(var leading) = state else { preconditionFailure("not the leader") }
+      guard case .leader(var leaderState) = state else { preconditionFailure("not the leader") }
       state = .inMutation
-      defer { state = .leader(leading) }
-      yield &leading
+      defer { state = .leader(leaderState) }
+      yield &leaderState
     }
   }
 
@@ -113,11 +114,11 @@ extension RaftNode {
       hardState = HardState(term: term)
       isHardStateDirty = true
     }
-    let orphans = takeUnansweredReads()
-    state = .follower(Following(leader: leader))
+    let pendingReads = removePendingReads()
+    state = .follower(FollowerState(leader: leader))
     resetElectionTimer()
-    announce(into: &effects)
-    fail(orphans, into: &effects)
+    reportRoleChange(into: &effects)
+    fail(pendingReads, into: &effects)
   }
 
   mutating func resetElectionTimer() {
@@ -125,11 +126,11 @@ extension RaftNode {
     electionTimeout = settings.electionTicks + random.below(settings.electionTicks)
   }
 
-  /// Tells the owner where role, term or leader changed since it was last told.
-  mutating func announce(into effects: inout [RaftEffect]) {
+  /// Emits `.roleChanged` if the role, term or leader has changed since the last report.
+  mutating func reportRoleChange(into effects: inout [RaftEffect]) {
     let change = RoleChange(role: role, term: hardState.term, leader: leader)
-    guard change != announced else { return }
-    announced = change
+    guard change != reportedRole else { return }
+    reportedRole = change
     effects.append(.roleChanged(change))
   }
 }

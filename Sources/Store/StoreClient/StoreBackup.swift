@@ -4,9 +4,9 @@ import Protobuf
 import StoreClientCore
 import Synchronization
 
-/// A backup as one member sends it: a bbolt file, and behind it its SHA-256.
+/// A backup streamed from one member: a bbolt file followed by its SHA-256.
 ///
-/// No other member could go on where this one has stopped, so a lost connection ends the backup.
+/// Another member cannot resume the stream, so a lost connection ends the backup.
 public struct StoreBackup: Sendable {
   private let state = State()
   private let open: @Sendable () async throws(StoreError) -> Subscription<Bytes?>
@@ -30,7 +30,7 @@ public struct StoreBackup: Sendable {
   }
 }
 
-/// The call behind a `StoreBackup`. Only the loop's thread uses it.
+/// The gRPC stream of a `StoreBackup`. Used only on the event loop's thread.
 final class BackupStream {
   private let connections: ConnectionTable
   private let token: String?
@@ -41,24 +41,24 @@ final class BackupStream {
     self.token = token
   }
 
-  var owner: Inbox<Bytes?>.Owner {
-    Inbox.Owner(
-      begin: { [self] inbox in begin(inbox) }, cancel: { [self] in stream?.cancel() },
-      hold: { [self] isHeld in if isHeld { stream?.pause() } else { stream?.resume() } })
+  var producer: Inbox<Bytes?>.Producer {
+    Inbox.Producer(
+      start: { [self] inbox in start(inbox) }, cancel: { [self] in stream?.cancel() },
+      setPaused: { [self] isPaused in if isPaused { stream?.pause() } else { stream?.resume() } })
   }
 
-  private func begin(_ inbox: Inbox<Bytes?>) {
+  private func start(_ inbox: Inbox<Bytes?>) {
     do throws(CallFailure) {
       let connection = try connections.connection(to: 0)
       stream = connection.open(.snapshot, SnapshotRequest().encoded, token: token) {
-        inbox.take(Self.piece(in: $0))
+        inbox.deliver(Self.chunk(in: $0))
       }
     } catch {
-      inbox.take(Self.piece(in: .ended(error)))
+      inbox.deliver(Self.chunk(in: .ended(error)))
     }
   }
 
-  private static func piece(in event: StreamEvent) -> Result<Bytes?, StoreError> {
+  private static func chunk(in event: StreamEvent) -> Result<Bytes?, StoreError> {
     switch event {
     case .message(let message):
       Result { () throws(ProtobufError) -> Bytes? in try SnapshotResponse(decoding: message).blob }

@@ -2,19 +2,20 @@ import Base
 import EtcdAPI
 import Protobuf
 
-/// A call that is not answered yet.
+/// The state of a call that has no response yet.
 struct OpenCall: Sendable {
   let request: UnaryRequest
-  /// A lease that is renewed again and again by this call.
+  /// The lease that this call renews periodically, if it is a keep-alive.
   let lease: Int64?
-  /// All attempts end with it; a lease's moves on with each renewal to the lease's own end.
+  /// The deadline for all attempts. Each lease renewal moves it to the lease's new expiry.
   var deadline: Instant
-  /// The lease was renewed before, so that past the deadline it is over.
+  /// Whether the lease was renewed at least once, in which case the deadline means that it has
+  /// expired.
   var hasRenewed = false
   var delay: RetryDelay
   var attempt: UInt32 = 0
-  /// The turn and the time at which the present attempt was made.
-  var turn = 0
+  /// The endpoint counter and the time when the current attempt was sent.
+  var endpointCounter = 0
   var sentAt = Instant(nanoseconds: 0)
   /// The connection error to report if the call times out.
   var cause: ConnectionFailure?
@@ -25,50 +26,53 @@ extension ClientCore {
   /// The range of `renewalTimeout`.
   static let renewalTimeouts = Duration.seconds(2)...Duration.seconds(8)
 
-  mutating func begin(_ id: StoreCallID, _ request: UnaryRequest, renewing lease: Int64?) {
-    if refuses(.answered(id, request.method, .failure(.cancelled))) { return }
+  mutating func startCall(_ id: StoreCallID, _ request: UnaryRequest, renewing lease: Int64?) {
+    if rejectIfClosed(.responded(id, request.method, .failure(.cancelled))) { return }
     var call = OpenCall(
       request: request, lease: lease, deadline: now + configuration.requestTimeout,
       delay: RetryDelay(endpoints: configuration.endpointCount))
-    attempt(id, &call, left: configuration.requestTimeout)
+    sendAttempt(id, &call, remaining: configuration.requestTimeout)
     let earlier = calls.updateValue(call, forKey: id)
     precondition(earlier == nil, "a call's number is used once")
   }
 
-  private mutating func attempt(_ id: StoreCallID, _ call: inout OpenCall, left: Duration) {
+  private mutating func sendAttempt(_ id: StoreCallID, _ call: inout OpenCall, remaining: Duration)
+  {
     let previous = Stream(owner: .call(id), attempt: call.attempt)
     if call.request.method != .authenticate, waitsForToken(after: previous) {
       // The call times out even if Authenticate is still running then.
-      return rest(previous, left)
+      return scheduleRetry(previous, remaining)
     }
     call.attempt += 1
     call.token.generation = authentication.generation
-    (call.turn, call.sentAt) = (turn, now)
+    (call.endpointCounter, call.sentAt) = (endpointCounter, now)
     emit(
       .call(
         Stream(owner: .call(id), attempt: call.attempt), endpoint: endpoint, call.request.method,
-        call.request.body, timeout: timeout(call.request.rule, left)))
+        call.request.body, timeout: timeout(call.request.rule, remaining)))
   }
 
-  /// What may be repeated leaves time to ask a second member when the first one hangs.
-  private func timeout(_ rule: RetryRule, _ left: Duration) -> Duration {
+  /// Returns the timeout of one attempt. A retryable request leaves time to try a second member if
+  /// the first hangs.
+  private func timeout(_ rule: RetryRule, _ remaining: Duration) -> Duration {
     switch rule {
-    case .onlyUnseen: left
+    case .onlyIfNotSent: remaining
     case .repeatable:
-      configuration.endpointCount > 1 ? min(left, configuration.attemptTimeoutMax) : left
-    case .stream: min(left, renewalTimeout)
+      configuration.endpointCount > 1 ? min(remaining, configuration.attemptTimeoutMax) : remaining
+    case .stream: min(remaining, renewalTimeout)
     }
   }
 
-  /// A call has waited long enough since this attempt failed.
-  mutating func attempt(_ id: StoreCallID, behind stream: Stream) {
+  /// Retries a call after the delay that follows the attempt `stream`, or fails it at its deadline.
+  mutating func retry(_ id: StoreCallID, after stream: Stream) {
     guard var call = calls[id], call.attempt == stream.attempt else { return }
-    let left = call.deadline - now
-    guard left > .zero else {
+    let remaining = call.deadline - now
+    guard remaining > .zero else {
       let cause = call.cause ?? calls[Self.authenticationID]?.cause
-      return end(id, call, .failure(call.hasRenewed ? .leaseExpired : .timedOut(cause: cause)))
+      return finishCall(
+        id, call, .failure(call.hasRenewed ? .leaseExpired : .timedOut(cause: cause)))
     }
-    attempt(id, &call, left: left)
+    sendAttempt(id, &call, remaining: remaining)
     calls[id] = call
   }
 
@@ -77,58 +81,66 @@ extension ClientCore {
     emit(.cancel(Stream(owner: .call(id), attempt: call.attempt)))
   }
 
-  mutating func answered(_ stream: Stream, _ result: Result<Bytes, CallFailure>) {
+  mutating func handleResponse(_ stream: Stream, _ result: Result<Bytes, CallFailure>) {
     guard case .call(let id) = stream.owner, let call = calls[id], call.attempt == stream.attempt
     else { return }
     if call.request.rule == .stream { adaptRenewalTimeout(to: result, after: now - call.sentAt) }
     switch result {
-    case .success(let answer):
-      if call.turn == turn, let old = timedOutEndpoint.take(), old != endpoint {
+    case .success(let response):
+      if call.endpointCounter == endpointCounter, let old = timedOutEndpoint.take(), old != endpoint
+      {
         moveWatches(from: old)
       }
-      if call.lease == nil { end(id, call, .success(answer)) } else { renewed(stream, id, answer) }
-    case .failure(let failure): failed(stream, id, failure)
+      if call.lease == nil {
+        finishCall(id, call, .success(response))
+      } else {
+        handleRenewal(stream, id, response)
+      }
+    case .failure(let failure): handleFailure(stream, id, failure)
     }
   }
 
-  mutating func end(_ id: StoreCallID, _ call: OpenCall, _ result: Result<Bytes, StoreError>) {
+  mutating func finishCall(_ id: StoreCallID, _ call: OpenCall, _ result: Result<Bytes, StoreError>)
+  {
     calls[id] = nil
-    if id == Self.authenticationID { return authenticated(result) }
-    emit(.tell(.answered(id, call.request.method, result)))
+    if id == Self.authenticationID { return handleAuthenticateResult(result) }
+    emit(.report(.responded(id, call.request.method, result)))
   }
 
-  private mutating func failed(_ stream: Stream, _ id: StoreCallID, _ failure: CallFailure) {
+  private mutating func handleFailure(_ stream: Stream, _ id: StoreCallID, _ failure: CallFailure) {
     guard var call = calls[id] else { return }
-    if failure == .deadline { timedOutEndpoint = call.turn % configuration.endpointCount }
-    blame(failure, since: call.turn)
+    if failure == .deadline {
+      timedOutEndpoint = call.endpointCounter % configuration.endpointCount
+    }
+    failOverIfNeeded(failure, since: call.endpointCounter)
     call.cause = failure.cause(after: call.cause)
-    var verdict = verdict(call.request.rule, on: failure)
+    var decision = retryDecision(call.request.rule, on: failure)
     if call.request.method != .authenticate, case .status(let status) = failure,
       retriesWithNewToken(after: status, &call.token)
     {
-      verdict = .again
+      decision = .retry
     }
-    switch verdict {
-    case .fail(.timedOut): end(id, call, .failure(.timedOut(cause: call.cause)))
-    case .fail(let error): end(id, call, .failure(error))
-    case .again:
+    switch decision {
+    case .fail(.timedOut): finishCall(id, call, .failure(.timedOut(cause: call.cause)))
+    case .fail(let error): finishCall(id, call, .failure(error))
+    case .retry:
       let delay = call.delay.next()
       calls[id] = call
-      // Past its deadline the attempt finds that there is no time left.
-      rest(stream, min(delay, max(.zero, call.deadline - now)))
+      // At the deadline, the retry fails the call instead.
+      scheduleRetry(stream, min(delay, max(.zero, call.deadline - now)))
     }
   }
 
-  func verdict(_ rule: RetryRule, on failure: CallFailure) -> RetryRule.Verdict {
-    if configuration.plantedBug.is(.lostWriteRepeated), case .lost = failure { return .again }
+  func retryDecision(_ rule: RetryRule, on failure: CallFailure) -> RetryRule.Decision {
+    if configuration.plantedBug.is(.lostWriteRepeated), case .lost = failure { return .retry }
     // A learner has not processed the request, so writes are safe to repeat too.
     if failure == .status(.notSupportedForLearner), configuration.endpointCount > 1 {
-      return .again
+      return .retry
     }
-    return rule.verdict(on: failure)
+    return rule.decision(on: failure)
   }
 
-  // MARK: - Leases that are kept alive
+  // MARK: - Lease keep-alive
 
   /// A renewal is a write. If all disks are slow, no member would respond within a fixed timeout.
   private mutating func adaptRenewalTimeout(
@@ -143,22 +155,22 @@ extension ClientCore {
     }
   }
 
-  private mutating func renewed(_ stream: Stream, _ id: StoreCallID, _ answer: Bytes) {
+  private mutating func handleRenewal(_ stream: Stream, _ id: StoreCallID, _ response: Bytes) {
     guard var call = calls[id] else { return }
     let ttl: Int64
     do throws(ProtobufError) {
-      ttl = try LeaseKeepAliveResponse(decoding: answer).ttl
+      ttl = try LeaseKeepAliveResponse(decoding: response).ttl
     } catch {
-      return end(id, call, .failure(.malformedResponse(error)))
+      return finishCall(id, call, .failure(.malformedResponse(error)))
     }
-    guard ttl > 0 else { return end(id, call, .failure(.leaseExpired)) }
+    guard ttl > 0 else { return finishCall(id, call, .failure(.leaseExpired)) }
     call.delay.reset()
     call.deadline = now + .seconds(ttl)
     call.hasRenewed = true
     call.token.rejections = 0
     calls[id] = call
-    emit(.tell(.answered(id, call.request.method, .success(answer))))
-    rest(stream, .milliseconds(ttl * 1_000 / 3))
+    emit(.report(.responded(id, call.request.method, .success(response))))
+    scheduleRetry(stream, .milliseconds(ttl * 1_000 / 3))
   }
 }
 

@@ -1,22 +1,22 @@
 public import Base
 public import EtcdAPI
 
-/// The store's client as a value: it chooses the member to ask, repeats what may be repeated, keeps
-/// every deadline, renews leases, and lets watches go on where a lost connection left them.
+/// The state machine of the store client, without I/O. It selects the member, retries requests when
+/// that is safe, enforces deadlines, renews leases and resumes watches after a lost connection.
 ///
 ///     call, watch --> core --call, open--> connection to the member in use
 ///         ^                                          |
-///         +-- tell -- core <--answered, received, ended
+///         +- report - core <--responded, received, ended
 ///
-/// All calls and watches use one member at a time. When it fails one of them, the next member is
-/// asked from then on; what is under way on the old connection may still be answered there.
+/// All calls and watches use one member at a time. After a failure, new attempts go to the next
+/// member. Calls in progress on the old connection may still complete there.
 public struct ClientCore: Core {
   public struct Configuration: Sendable {
-    /// How many endpoints there are; effects name one by its place in the list.
+    /// The number of endpoints. Effects refer to an endpoint by its index.
     public var endpointCount: Int
-    /// The first one to use. Clients that start together spread over the members by it.
-    public var first: Int
-    /// For a call, all attempts together.
+    /// The index of the first endpoint to use. It spreads clients over the members.
+    public var initialEndpoint: Int
+    /// The timeout of a call, including all attempts.
     public var requestTimeout: Duration
     /// The user and password with which the client obtains its tokens.
     public var login: AuthenticateRequest?
@@ -24,15 +24,17 @@ public struct ClientCore: Core {
     public var token: String?
     public var plantedBug: ClientPlantedBug?
 
-    public init(endpointCount: Int, first: Int = 0, requestTimeout: Duration = .seconds(5)) {
-      precondition(endpointCount > 0 && first >= 0, "a client needs an endpoint")
+    public init(
+      endpointCount: Int, initialEndpoint: Int = 0, requestTimeout: Duration = .seconds(5)
+    ) {
+      precondition(endpointCount > 0 && initialEndpoint >= 0, "a client needs an endpoint")
       self.endpointCount = endpointCount
-      self.first = first
+      self.initialEndpoint = initialEndpoint
       self.requestTimeout = requestTimeout
     }
   }
 
-  /// One attempt at a call or a watch: a stream of some connection.
+  /// Identifies one attempt of a call or watch, which is one stream on a connection.
   public struct Stream: Hashable, Sendable {
     public enum Owner: Hashable, Sendable {
       case call(StoreCallID)
@@ -40,117 +42,119 @@ public struct ClientCore: Core {
     }
 
     public let owner: Owner
-    /// Counts the owner's attempts from 1 on.
+    /// The number of the attempt, starting at 1.
     public let attempt: UInt32
   }
 
   public enum Event: CoreEvent, Sendable {
-    /// Ends with one `answered` report.
+    /// Starts a call, which ends with one `answered` report.
     case call(StoreCallID, UnaryRequest)
-    /// Renews a lease at once and then each third of its time to live. Each renewal is reported as
-    /// answered, until it fails, its time to live is over without one, or the call is cancelled.
+    /// Renews a lease immediately and then every third of its TTL. Each renewal is reported as a
+    /// response, until one fails, the lease expires or the call is cancelled.
     case keepAlive(StoreCallID, lease: Int64)
-    /// Nothing more is reported of it.
+    /// Cancels a call without a further report.
     case cancelCall(StoreCallID)
-    /// From the request's start revision on, without gap or repetition, until a report ends it.
+    /// Watches from the request's start revision, without gaps or duplicates, until a failure is
+    /// reported.
     case watch(StoreWatchID, WatchCreateRequest)
-    /// Wants a delivery without events as soon as the watch has delivered everything up to the
-    /// store's present revision.
+    /// Requests an empty batch once the watch has delivered all events up to the store's current
+    /// revision.
     case requestProgress(StoreWatchID)
     case cancelWatch(StoreWatchID)
-    /// How an effect `call` ended.
-    case answered(Stream, Result<Bytes, CallFailure>)
+    /// The result of a `call` effect.
+    case responded(Stream, Result<Bytes, CallFailure>)
     /// A message on an open stream.
     case received(Stream, Bytes)
-    /// The end of an open stream; nil where the member ended it with status OK.
+    /// The end of an open stream. The failure is nil if the member ended it with status OK.
     case ended(Stream, CallFailure?)
     case tick
-    /// Cancels everything; further calls and watches end at once.
+    /// Cancels everything. Later calls and watches fail immediately.
     case close
   }
 
   public enum Effect: Sendable {
-    /// Sends one request on a connection to this endpoint; `answered` must follow, at the latest
-    /// with `.deadline` after the timeout, which includes connecting.
+    /// Sends one request to this endpoint. An `answered` event must follow, at the latest with
+    /// `.deadline` after the timeout, which includes connecting.
     case call(Stream, endpoint: Int, MethodPath, Bytes, timeout: Duration)
-    /// Opens a stream both ways and sends its first message.
+    /// Opens a bidirectional stream and sends its first message.
     case open(Stream, endpoint: Int, MethodPath, Bytes)
     case send(Stream, Bytes)
-    /// Ends a call or a stream: nothing is heard of it any more.
+    /// Cancels a call or stream, which then produces no more events.
     case cancel(Stream)
-    case tell(Report)
+    case report(Report)
     case wake(at: Instant)
   }
 
-  /// What whoever uses the client hears.
+  /// A result that is reported to the user of the client.
   public enum Report: Hashable, Sendable {
-    case answered(StoreCallID, MethodPath, Result<Bytes, StoreError>)
-    /// A failure is the watch's end.
+    case responded(StoreCallID, MethodPath, Result<Bytes, StoreError>)
+    /// A batch of watch events, or the failure that ends the watch.
     case delivered(StoreWatchID, Result<WatchBatch, StoreError>)
   }
 
   let configuration: Configuration
   var calls: [StoreCallID: OpenCall] = [:]
   var watches: [StoreWatchID: OpenWatch] = [:]
-  var authentication: Authentication
-  /// Counts up with each member that failed; the remainder is the endpoint in use.
-  private(set) var turn: Int
+  var authentication: ClientAuthState
+  /// Incremented at each failover. Modulo the endpoint count, it is the endpoint in use.
+  private(set) var endpointCounter: Int
   /// The endpoint at which a call last timed out, until another call has succeeded.
   var timedOutEndpoint: Int?
   /// How long a lease renewal waits for a member before it tries the next one.
   var renewalTimeout = ClientCore.renewalTimeouts.lowerBound
-  /// Attempts that wait for their time. Those under way have their deadlines with the connection.
-  private var resting = Heap<Rest>()
-  private var restCount: UInt64 = 0
+  /// The retries that are waiting for their delay. The connections enforce the deadlines of running
+  /// attempts.
+  private var scheduledRetries = Heap<ScheduledRetry>()
+  private var retryCount: UInt64 = 0
   private var wakeAt: Instant?
   private var isClosed = false
-  /// The time of the step under way.
+  /// The time of the current step.
   var now = Instant(nanoseconds: 0)
-  private var outgoing: [Effect] = []
+  private var pendingEffects: [Effect] = []
 
-  private struct Rest: Comparable {
+  private struct ScheduledRetry: Comparable {
     let until: Instant
     let order: UInt64
-    /// The attempt that failed; stale where another one has begun or the owner is gone.
+    /// The previous attempt. The retry is ignored if a newer attempt exists or its owner has ended.
     let stream: Stream
 
-    static func < (left: Rest, right: Rest) -> Bool {
+    static func < (left: ScheduledRetry, right: ScheduledRetry) -> Bool {
       (left.until, left.order) < (right.until, right.order)
     }
   }
 
   public init(_ configuration: Configuration) {
     self.configuration = configuration
-    turn = configuration.first
-    authentication = Authentication(
+    endpointCounter = configuration.initialEndpoint
+    authentication = ClientAuthState(
       token: configuration.token, needsToken: configuration.login != nil)
   }
 
-  /// Nothing is under way.
+  /// Whether no call or watch is in progress.
   public var isIdle: Bool { calls.isEmpty && watches.isEmpty }
 
   // MARK: - Steps
 
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     now = moment.instant
-    swap(&effects, &outgoing)
-    for event in events { take(event) }
-    endRests()
-    swap(&effects, &outgoing)
+    swap(&effects, &pendingEffects)
+    for event in events { handle(event) }
+    runDueRetries()
+    swap(&effects, &pendingEffects)
   }
 
-  private mutating func take(_ event: Event) {
+  private mutating func handle(_ event: Event) {
     switch event {
-    case .call(let id, let request): begin(id, request, renewing: nil)
+    case .call(let id, let request): startCall(id, request, renewing: nil)
     case .keepAlive(let id, let lease):
-      begin(id, .leaseKeepAlive(LeaseKeepAliveRequest(id: lease)), renewing: lease)
+      startCall(id, .leaseKeepAlive(LeaseKeepAliveRequest(id: lease)), renewing: lease)
     case .cancelCall(let id): cancel(id)
-    case .watch(let id, let request): begin(id, request)
+    case .watch(let id, let request): startWatch(id, request)
     case .requestProgress(let id): requestProgress(id)
     case .cancelWatch(let id): cancel(id)
-    case .answered(let stream, let result): answered(stream, result)
-    case .received(let stream, let message): received(stream, message)
-    case .ended(let stream, let failure): ended(stream, failure)
+    case .responded(let stream, let result): handleResponse(stream, result)
+    case .received(let stream, let message): handleMessage(stream, message)
+    case .ended(let stream, let failure): handleStreamEnd(stream, failure)
     case .tick: wakeAt = nil
     case .close: close()
     }
@@ -162,50 +166,52 @@ public struct ClientCore: Core {
     for id in calls.keys.sorted() {
       guard let method = calls[id]?.request.method else { continue }
       cancel(id)
-      emit(.tell(.answered(id, method, .failure(.cancelled))))
+      emit(.report(.responded(id, method, .failure(.cancelled))))
     }
     for id in watches.keys.sorted() {
       cancel(id)
-      emit(.tell(.delivered(id, .failure(.cancelled))))
+      emit(.report(.delivered(id, .failure(.cancelled))))
     }
   }
 
-  /// Where a closed client is asked for something, says so.
-  mutating func refuses(_ report: Report) -> Bool {
-    if isClosed { emit(.tell(report)) }
+  /// Emits `report` and returns true if the client is closed.
+  mutating func rejectIfClosed(_ report: Report) -> Bool {
+    if isClosed { emit(.report(report)) }
     return isClosed
   }
 
-  mutating func emit(_ effect: Effect) { outgoing.append(effect) }
+  mutating func emit(_ effect: Effect) { pendingEffects.append(effect) }
 
   // MARK: - Members
 
   /// The endpoint in use.
-  var endpoint: Int { turn % configuration.endpointCount }
+  var endpoint: Int { endpointCounter % configuration.endpointCount }
 
-  /// A member failed an attempt that was made in `turn`: the next one is asked from now on. Where
-  /// others have complained before, that is done already.
-  mutating func blame(_ failure: CallFailure, since turn: Int) {
-    if failure.blamesMember, turn == self.turn { self.turn += 1 }
+  /// Switches to the next member after a failure, unless that has already happened since the
+  /// attempt was sent at `endpointCounter`.
+  mutating func failOverIfNeeded(_ failure: CallFailure, since endpointCounter: Int) {
+    if failure.requiresFailover, endpointCounter == self.endpointCounter {
+      self.endpointCounter += 1
+    }
   }
 
   // MARK: - Time
 
-  /// The stream's owner begins its next attempt after `delay`.
-  mutating func rest(_ stream: Stream, _ delay: Duration) {
-    restCount += 1
-    resting.insert(Rest(until: now + delay, order: restCount, stream: stream))
+  /// Schedules the next attempt of the stream's call or watch after `delay`.
+  mutating func scheduleRetry(_ stream: Stream, _ delay: Duration) {
+    retryCount += 1
+    scheduledRetries.insert(ScheduledRetry(until: now + delay, order: retryCount, stream: stream))
   }
 
-  private mutating func endRests() {
-    while let first = resting.first, first.until <= now {
-      _ = resting.popFirst()
-      switch first.stream.owner {
-      case .call(let id): attempt(id, behind: first.stream)
-      case .watch(let id): attempt(id, behind: first.stream)
+  private mutating func runDueRetries() {
+    while let next = scheduledRetries.first, next.until <= now {
+      _ = scheduledRetries.popFirst()
+      switch next.stream.owner {
+      case .call(let id): retry(id, after: next.stream)
+      case .watch(let id): openStream(id, after: next.stream)
       }
     }
-    guard let due = resting.first?.until else { return }
+    guard let due = scheduledRetries.first?.until else { return }
     if let wakeAt, wakeAt <= due { return }
     wakeAt = due
     emit(.wake(at: due))

@@ -2,7 +2,7 @@ public import Base
 public import EtcdAPI
 public import Protobuf
 
-/// A request of one message that gets one answer, as it goes out, and when it may be repeated.
+/// An encoded unary request and its retry rule.
 public struct UnaryRequest: Hashable, Sendable {
   public let method: MethodPath
   public let body: Bytes
@@ -26,37 +26,38 @@ public struct UnaryRequest: Hashable, Sendable {
   }
 
   public static func put(_ request: PutRequest) -> UnaryRequest {
-    UnaryRequest(.put, request, .onlyUnseen)
+    UnaryRequest(.put, request, .onlyIfNotSent)
   }
 
   public static func deleteRange(_ request: DeleteRangeRequest) -> UnaryRequest {
-    UnaryRequest(.deleteRange, request, .onlyUnseen)
+    UnaryRequest(.deleteRange, request, .onlyIfNotSent)
   }
 
   public static func txn(_ request: TxnRequest) -> UnaryRequest {
-    UnaryRequest(.txn, request, request.onlyReads ? .repeatable : .onlyUnseen)
+    UnaryRequest(.txn, request, request.isReadOnly ? .repeatable : .onlyIfNotSent)
   }
 
   public static func compact(_ request: CompactionRequest) -> UnaryRequest {
-    UnaryRequest(.compact, request, .onlyUnseen)
+    UnaryRequest(.compact, request, .onlyIfNotSent)
   }
 
   // MARK: - Leases
 
   public static func leaseGrant(_ request: LeaseGrantRequest) -> UnaryRequest {
-    // Granted twice under a chosen identifier, the second answer would be "already exists"; of two
-    // under identifiers of the store's choice, one only ends unused.
-    UnaryRequest(.leaseGrant, request, request.id == 0 ? .repeatable : .onlyUnseen)
+    // With a caller-chosen ID, a retry would fail with "already exists". If the store chooses the
+    // ID, a duplicate lease only expires unused.
+    UnaryRequest(.leaseGrant, request, request.id == 0 ? .repeatable : .onlyIfNotSent)
   }
 
-  /// `isRepeatable`: for who takes "no such lease" for success, as a second revocation finds none.
+  /// Pass `isRepeatable` if the caller treats "lease not found" as success, because a retry may
+  /// return that.
   public static func leaseRevoke(
     _ request: LeaseRevokeRequest, isRepeatable: Bool = false
   ) -> UnaryRequest {
-    UnaryRequest(.leaseRevoke, request, isRepeatable ? .repeatable : .onlyUnseen)
+    UnaryRequest(.leaseRevoke, request, isRepeatable ? .repeatable : .onlyIfNotSent)
   }
 
-  /// One renewal: the method is a stream, which one message and one answer make a call.
+  /// One lease renewal. The method is a stream, but is used here for one request and one response.
   public static func leaseKeepAlive(_ request: LeaseKeepAliveRequest) -> UnaryRequest {
     UnaryRequest(.leaseKeepAlive, request, .stream)
   }
@@ -77,14 +78,14 @@ public struct UnaryRequest: Hashable, Sendable {
 
   /// A request to one of the methods that read or change users, roles and the auth setting.
   public static func auth(_ method: MethodPath, _ request: some ProtobufMessage) -> UnaryRequest {
-    let onlyReads = [.authStatus, .userGet, .userList, .roleGet, .roleList].contains(method)
-    return UnaryRequest(method, request, onlyReads ? .repeatable : .onlyUnseen)
+    let isReadOnly = [.authStatus, .userGet, .userList, .roleGet, .roleList].contains(method)
+    return UnaryRequest(method, request, isReadOnly ? .repeatable : .onlyIfNotSent)
   }
 
   // MARK: - Cluster and maintenance
 
   public static func downgrade(_ request: DowngradeRequest) -> UnaryRequest {
-    UnaryRequest(.downgrade, request, request.action == .validate ? .repeatable : .onlyUnseen)
+    UnaryRequest(.downgrade, request, request.action == .validate ? .repeatable : .onlyIfNotSent)
   }
 
   public static func memberList(_ request: MemberListRequest) -> UnaryRequest {
@@ -92,23 +93,23 @@ public struct UnaryRequest: Hashable, Sendable {
   }
 
   public static func memberAdd(_ request: MemberAddRequest) -> UnaryRequest {
-    UnaryRequest(.memberAdd, request, .onlyUnseen)
+    UnaryRequest(.memberAdd, request, .onlyIfNotSent)
   }
 
   public static func memberRemove(_ request: MemberRemoveRequest) -> UnaryRequest {
-    UnaryRequest(.memberRemove, request, .onlyUnseen)
+    UnaryRequest(.memberRemove, request, .onlyIfNotSent)
   }
 
   public static func memberUpdate(_ request: MemberUpdateRequest) -> UnaryRequest {
-    UnaryRequest(.memberUpdate, request, .onlyUnseen)
+    UnaryRequest(.memberUpdate, request, .onlyIfNotSent)
   }
 
   public static func memberPromote(_ request: MemberPromoteRequest) -> UnaryRequest {
-    UnaryRequest(.memberPromote, request, .onlyUnseen)
+    UnaryRequest(.memberPromote, request, .onlyIfNotSent)
   }
 
   public static func moveLeader(_ request: MoveLeaderRequest) -> UnaryRequest {
-    UnaryRequest(.moveLeader, request, .onlyUnseen)
+    UnaryRequest(.moveLeader, request, .onlyIfNotSent)
   }
 
   public static func status() -> UnaryRequest {
@@ -116,7 +117,7 @@ public struct UnaryRequest: Hashable, Sendable {
   }
 
   public static func alarm(_ request: AlarmRequest) -> UnaryRequest {
-    UnaryRequest(.alarm, request, request.action == .get ? .repeatable : .onlyUnseen)
+    UnaryRequest(.alarm, request, request.action == .get ? .repeatable : .onlyIfNotSent)
   }
 
   public static let defragment = UnaryRequest(.defragment, DefragmentRequest(), .repeatable)
@@ -125,7 +126,8 @@ public struct UnaryRequest: Hashable, Sendable {
     UnaryRequest(.hashKV, request, .repeatable)
   }
 
-  /// The store knows a request of an import that it has carried out before.
+  /// The request is repeatable, because the store recognizes an import request that it has already
+  /// applied.
   public static func applyImport(_ request: ImportRequest) -> UnaryRequest {
     UnaryRequest(.importApply, request, .repeatable)
   }
@@ -137,18 +139,18 @@ public struct UnaryRequest: Hashable, Sendable {
   public static func applyCertificateRoles(
     _ request: CertificateRolesApplyRequest
   ) -> UnaryRequest {
-    UnaryRequest(.certificateRolesApply, request, .onlyUnseen)
+    UnaryRequest(.certificateRolesApply, request, .onlyIfNotSent)
   }
 }
 
 extension TxnRequest {
   /// Whether neither branch can write.
-  var onlyReads: Bool {
+  var isReadOnly: Bool {
     (success + failure).allSatisfy { operation in
       switch operation.request {
       case .range, nil: true
       case .put, .deleteRange: false
-      case .txn(let nested): nested.onlyReads
+      case .txn(let nested): nested.isReadOnly
       }
     }
   }

@@ -1,12 +1,12 @@
 import Base
 
-/// etcdctl reads the texts of a transaction, and prints ids, in these ways.
+/// Parses transaction strings and formats IDs as etcdctl does.
 extension GoText {
-  // MARK: - Quoted texts
+  // MARK: - Quoted strings
 
-  /// Reads a double-quoted or back-quoted text at the front of `text` (`%q` of fmt.Sscanf); nil,
-  /// and nothing is taken, where there is none.
-  static func takeQuoted(from text: inout Substring) -> Bytes? {
+  /// Consumes a double-quoted or back-quoted string at the start of `text` (`%q` of fmt.Sscanf).
+  /// Returns nil and consumes nothing if there is none.
+  static func consumeQuoted(from text: inout Substring) -> Bytes? {
     var rest = text
     guard let quote = rest.popFirst(), quote == "\"" || quote == "`" else { return nil }
     var content: [UInt8] = []
@@ -16,7 +16,7 @@ extension GoText {
         return Bytes(content)
       }
       if character == "\\" && quote == "\"" {
-        guard let unescaped = takeEscape(from: &rest) else { return nil }
+        guard let unescaped = consumeEscape(from: &rest) else { return nil }
         content += unescaped
       } else {
         content += Array(String(character).utf8)
@@ -25,8 +25,8 @@ extension GoText {
     return nil
   }
 
-  /// What stands behind a backslash.
-  private static func takeEscape(from text: inout Substring) -> [UInt8]? {
+  /// Consumes the escape sequence after a backslash.
+  private static func consumeEscape(from text: inout Substring) -> [UInt8]? {
     guard let letter = text.popFirst() else { return nil }
     switch letter {
     case "a": return [7]
@@ -37,26 +37,26 @@ extension GoText {
     case "t": return [9]
     case "v": return [11]
     case "\\", "\"": return Array(String(letter).utf8)
-    case "x": return takeNumber(from: &text, digits: 2, radix: 16).map { [UInt8($0)] }
-    case "u": return takeScalar(from: &text, digits: 4)
-    case "U": return takeScalar(from: &text, digits: 8)
+    case "x": return consumeNumber(from: &text, digits: 2, radix: 16).map { [UInt8($0)] }
+    case "u": return consumeScalar(from: &text, digits: 4)
+    case "U": return consumeScalar(from: &text, digits: 8)
     case "0"..."7":
       text = letter.description + text
-      return takeNumber(from: &text, digits: 3, radix: 8).flatMap { UInt8(exactly: $0) }.map {
+      return consumeNumber(from: &text, digits: 3, radix: 8).flatMap { UInt8(exactly: $0) }.map {
         [$0]
       }
     default: return nil
     }
   }
 
-  private static func takeScalar(from text: inout Substring, digits: Int) -> [UInt8]? {
-    guard let number = takeNumber(from: &text, digits: digits, radix: 16),
+  private static func consumeScalar(from text: inout Substring, digits: Int) -> [UInt8]? {
+    guard let number = consumeNumber(from: &text, digits: digits, radix: 16),
       let scalar = Unicode.Scalar(number)
     else { return nil }
     return Array(String(Character(scalar)).utf8)
   }
 
-  private static func takeNumber(
+  private static func consumeNumber(
     from text: inout Substring, digits: Int, radix: Int
   ) -> UInt32? {
     let front = text.prefix(digits)
@@ -69,24 +69,24 @@ extension GoText {
 
   // MARK: - Numbers
 
-  /// `%x` of a lease or member.
+  /// Formats a lease or member ID like `%x`.
   static func hex(_ number: UInt64) -> String { String(number, radix: 16) }
 
-  /// `%016x` of a lease.
+  /// Formats a lease ID like `%016x`.
   static func hex16(_ number: Int64) -> String {
     let digits = String(UInt64(bitPattern: number), radix: 16)
     return String(repeating: "0", count: 16 - digits.count) + digits
   }
 
-  /// strconv.ParseInt's complaint, for messages that carry it.
-  static func parseComplaint(_ text: String) -> String {
+  /// Returns the error message of strconv.ParseInt for `text`.
+  static func parseIntError(_ text: String) -> String {
     let digits = text.drop { $0 == "-" || $0 == "+" }
     let isNumber = !digits.isEmpty && digits.allSatisfy { $0.isASCII && $0.isNumber }
     let reason = isNumber ? "value out of range" : "invalid syntax"
     return "strconv.ParseInt: parsing \(quoted(text)): \(reason)"
   }
 
-  /// go-humanize's Bytes: decimal units, one decimal below 10.
+  /// Formats a size like go-humanize's Bytes: decimal units, with one decimal place below 10.
   static func humanized(_ bytes: Int64) -> String {
     let units = ["B", "kB", "MB", "GB", "TB", "PB", "EB"]
     var value = Double(max(bytes, 0))

@@ -27,7 +27,7 @@ extension ResponsePrinter {
     }
   }
 
-  /// `withKeys`: whether the keys were asked for.
+  /// `withKeys` is whether the lease's keys were requested.
   func render(
     _ response: LeaseTimeToLiveResponse, withKeys: Bool, into out: inout ByteBuffer
   ) throws(CommandFailure) {
@@ -55,8 +55,8 @@ extension ResponsePrinter {
     out.write("\(name) granted with TTL(\(response.grantedTTL)s), remaining(\(response.ttl)s)")
     if withKeys {
       out.write(", attached keys([")
-      for (place, key) in response.keys.enumerated() {
-        if place > 0 { out.write(" ") }
+      for (index, key) in response.keys.enumerated() {
+        if index > 0 { out.write(" ") }
         out.write(key)
       }
       out.write("])")

@@ -13,21 +13,22 @@ extension StoreCommand {
       throw CommandFailure(.badArguments, "snapshot save expects one argument: the file to write")
     }
     let path = values.operands[0]
-    // A member that is cut off would send an old state.
+    // Use the most up-to-date member, because a partitioned one would send stale data.
     let newest = try await session.statuses().max {
       $0.response.raftAppliedIndex < $1.response.raftAppliedIndex
     }
     let client = try session.client(of: newest?.endpoint ?? "")
-    try await BackupDraft(for: path).fill(from: client.backup())
+    try await PartialBackupFile(for: path).save(from: client.backup())
     session.console.write(Bytes("Snapshot saved at \(path)\n"))
   }
 }
 
-/// A backup on its way to disk. It takes its name only when it is whole, checked and durable.
-private final class BackupDraft {
+/// A backup being written to a temporary file, which is renamed once it is complete, verified and
+/// synced.
+private final class PartialBackupFile {
   private let path: String
   private let file: FileDescriptor
-  private var isKept = false
+  private var isComplete = false
 
   init(for path: String) throws(CommandFailure) {
     self.path = path
@@ -39,18 +40,18 @@ private final class BackupDraft {
   }
 
   deinit {
-    guard !isKept else { return }
+    guard !isComplete else { return }
     // The earlier failure is the one to report.
     try? Files.remove(path + ".part")
   }
 
-  func fill(from backup: StoreBackup) async throws(CommandFailure) {
+  func save(from backup: StoreBackup) async throws(CommandFailure) {
     try await backup.write(to: file, named: path)
     do {
       try file.sync()
       try Files.rename(path + ".part", to: path)
-      isKept = true
-      try Files.syncFolder(Files.folder(of: path))
+      isComplete = true
+      try Files.syncDirectory(Files.directory(of: path))
     } catch {
       throw CommandFailure(.io, "could not write \(path): \(error)")
     }
@@ -63,14 +64,14 @@ extension StoreBackup {
     let digest = Digest(.sha256)
     // The checksum is the last message, so a message is hashed only when another one follows.
     var last = Bytes()
-    while let piece = try await nextPiece() {
+    while let chunk = try await nextChunk() {
       do {
-        try file.write(piece)
+        try file.write(chunk)
       } catch {
         throw CommandFailure(.io, "could not write \(name): \(error)")
       }
       digest.update(last)
-      last = piece
+      last = chunk
     }
     guard last == digest.finish() else {
       throw CommandFailure(
@@ -78,7 +79,7 @@ extension StoreBackup {
     }
   }
 
-  private func nextPiece() async throws(CommandFailure) -> Bytes? {
+  private func nextChunk() async throws(CommandFailure) -> Bytes? {
     do {
       return try await next()
     } catch {

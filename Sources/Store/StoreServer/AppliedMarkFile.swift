@@ -3,50 +3,53 @@ import EventLoop
 import Linux
 import StoreServerCore
 
-/// Keeps a member's mark beyond the end of its process.
+/// Stores a member's `AppliedMark` so that it survives the process.
 ///
-/// While the process runs, the mark stands in a page of memory that the system keeps until the
-/// machine stops (tmpfs): the loop writes it without waiting for a disk, and a kill leaves it
-/// exactly as it was. A process that ends in order moves it to `applied` in the data directory, for
-/// a machine that starts anew. One that loses its power leaves none.
+/// While the process runs, the mark is in a tmpfs page, which lasts until the machine stops. The
+/// event loop writes it without waiting for a disk, and it survives a kill. A clean shutdown moves
+/// it to `applied` in the data directory, where it survives a reboot. After a power loss there is
+/// no mark.
 final class AppliedMarkFile {
-  private static let memory = "/dev/shm"
+  private static let sharedMemoryDirectory = "/dev/shm"
 
-  /// What the last process left.
-  let past: AppliedMark?
-  private let folder: String
+  /// The mark that the previous process left.
+  let previous: AppliedMark?
+  private let directory: String
   private let logger: Logger
-  /// Opened by the first mark: then the directory is a member's for sure. Absent where the machine
-  /// has no such memory: then a restart behind a kill waits for a leader.
+  /// Opened at the first write, when the directory is certain to belong to a member. Nil if tmpfs
+  /// is unavailable, in which case a restart after a kill must wait for a leader.
   private lazy var page = openPage()
   private var last: AppliedMark?
-  /// The slot that the next mark takes; the other one holds the last.
+  /// The slot for the next mark. The other slot holds the latest one.
   private var slot = 0
 
-  private var restingFile: String { folder + "/applied" }
+  private var shutdownFile: String { directory + "/applied" }
 
   init(dataDirectory: String, logger: Logger) throws(Errno) {
-    folder = dataDirectory
+    directory = dataDirectory
     self.logger = logger
-    let resting = dataDirectory + "/applied"
-    let rested = Files.exists(resting) ? try Files.read(resting) : Bytes()
-    let left = Self.pageFile(of: dataDirectory).map(Self.contents) ?? Bytes()
-    past = AppliedMark.latest(in: Bytes(left.array + rested.array))
-    if let past { write(past) }
-    // What this process applies makes it old.
-    if !rested.isEmpty {
-      try Files.remove(resting)
-      try Files.syncFolder(dataDirectory)
+    let shutdownPath = dataDirectory + "/applied"
+    let fromDisk = Files.exists(shutdownPath) ? try Files.read(shutdownPath) : Bytes()
+    let fromMemory = Self.pageFile(of: dataDirectory).map(Self.contents) ?? Bytes()
+    previous = AppliedMark.latest(in: Bytes(fromMemory.array + fromDisk.array))
+    if let previous { write(previous) }
+    // Delete the file, because it becomes stale as soon as this process applies an entry.
+    if !fromDisk.isEmpty {
+      try Files.remove(shutdownPath)
+      try Files.syncDirectory(dataDirectory)
     }
   }
 
-  /// By the directory's own number and by when it became a member's: a mark of another member, of a
-  /// copy or of one that was here before would call entries committed that are not. Nil before it
-  /// is a member's.
-  static func pageFile(of folder: String) -> String? {
+  /// Returns the path of the tmpfs file, or nil if the directory has no member yet. The name
+  /// includes the directory's inode and the member's creation time, because the mark of another
+  /// member, a copy or a predecessor would declare uncommitted entries committed.
+  static func pageFile(of directory: String) -> String? {
     do {
-      let (place, member) = (try Files.status(folder), try Files.status(folder + "/member"))
-      return "\(memory)/keelson-applied-\(place.device)-\(place.inode)-"
+      let (directoryStatus, member) = (
+        try Files.status(directory), try Files.status(directory + "/member")
+      )
+      return
+        "\(sharedMemoryDirectory)/keelson-applied-\(directoryStatus.device)-\(directoryStatus.inode)-"
         + "\(member.modifiedNanoseconds)"
     } catch {
       return nil
@@ -54,11 +57,11 @@ final class AppliedMarkFile {
   }
 
   private static func contents(of file: String) -> Bytes {
-    (try? isOwn(file) ? Files.read(file) : Bytes()) ?? Bytes()
+    (try? isOwnedByCurrentUser(file) ? Files.read(file) : Bytes()) ?? Bytes()
   }
 
-  /// Everybody may make files in that memory: another user's must not tell what is committed.
-  private static func isOwn(_ file: String) throws(Errno) -> Bool {
+  /// Any user can create files in tmpfs, so another user's file must not be trusted.
+  private static func isOwnedByCurrentUser(_ file: String) throws(Errno) -> Bool {
     let status = try Files.status(file, followLinks: false)
     return status.kind == .file && status.owner == Machine.userID
   }
@@ -66,18 +69,18 @@ final class AppliedMarkFile {
   private func openPage() -> SharedPage? {
     let count = AppliedMark.slots * AppliedMark.slotBytes
     do {
-      guard let path = Self.pageFile(of: folder) else { throw Errno.notFound }
+      guard let path = Self.pageFile(of: directory) else { throw Errno.notFound }
       if !Files.exists(path) {
         let options: OpenOptions = [.write, .create, .exclusive]
         try Files.open(path, options).write(Bytes([UInt8](repeating: 0, count: count)))
       }
-      guard try Self.isOwn(path) else { throw Errno.notPermitted }
+      guard try Self.isOwnedByCurrentUser(path) else { throw Errno.notPermitted }
       return try SharedPage(path, count: count)
     } catch {
       logger.warn(
         "cannot record the last applied Raft index in shared memory; if this member "
           + "crashes, it will not serve requests until it reconnects to a leader",
-        ["folder": Self.memory, "error": "\(error)"])
+        ["folder": Self.sharedMemoryDirectory, "error": "\(error)"])
       return nil
     }
   }
@@ -88,10 +91,10 @@ final class AppliedMarkFile {
     slot = 1 - slot
   }
 
-  /// The process ends in order, and writes nothing more.
-  func rest() throws(Errno) {
+  /// Moves the mark to the data directory at a clean shutdown. No write may follow.
+  func saveToDisk() throws(Errno) {
     guard let last else { return }
-    try Files.replace(restingFile, with: last.encoded)
-    if page != nil, let path = Self.pageFile(of: folder) { try Files.remove(path) }
+    try Files.replace(shutdownFile, with: last.encoded)
+    if page != nil, let path = Self.pageFile(of: directory) { try Files.remove(path) }
   }
 }

@@ -1,33 +1,33 @@
 import Base
 public import EtcdAPI
 
-/// One of the checks that `/livez` and `/readyz` are made of; names are etcd's.
-public enum HealthCheck: String, Hashable, Sendable, CaseIterable {
+/// One of the checks of `/livez` and `/readyz`, named as in etcd.
+public enum StoreHealthCheck: String, Hashable, Sendable, CaseIterable {
   case dataCorruption = "data_corruption"
   case serializableRead = "serializable_read"
   case linearizableRead = "linearizable_read"
   case nonLearner = "non_learner"
 
-  /// In the order in which etcd lists them.
-  static let live: [HealthCheck] = [.serializableRead]
-  static let ready: [HealthCheck] = [
+  /// The checks of each endpoint, in the order in which etcd lists them.
+  static let live: [StoreHealthCheck] = [.serializableRead]
+  static let ready: [StoreHealthCheck] = [
     .dataCorruption, .serializableRead, .linearizableRead, .nonLearner,
   ]
 }
 
-/// A question about a member's health, as an HTTP request asks it.
+/// A parsed HTTP health check request.
 public enum HealthRequest: Equatable, Sendable {
   /// `/health?serializable=&exclude=ALARM`: one JSON object.
   case health(serializable: Bool, excludedAlarms: [String])
   /// `/livez`, `/readyz` and `/readyz/<check>`: lines of text.
-  case checks([HealthCheck], verbose: Bool)
+  case checks([StoreHealthCheck], verbose: Bool)
 
-  /// The read that has to be tried before the question can be answered.
+  /// A read that must be attempted to evaluate the request.
   public enum Read: Hashable, Sendable {
     case serializable, linearizable
   }
 
-  /// nil where `path` names no health endpoint.
+  /// Returns nil if `path` is not a health endpoint.
   public init?(path: String, query: String) {
     let parameters = Self.parameters(query)
     let excluded = parameters.filter { $0.name == "exclude" }.map(\.value)
@@ -37,7 +37,7 @@ public enum HealthRequest: Equatable, Sendable {
       self = .health(serializable: serializable, excludedAlarms: excluded)
       return
     }
-    for (root, checks) in [("/livez", HealthCheck.live), ("/readyz", HealthCheck.ready)] {
+    for (root, checks) in [("/livez", StoreHealthCheck.live), ("/readyz", StoreHealthCheck.ready)] {
       if path == root {
         self = .checks(checks.filter { !excluded.contains($0.rawValue) }, verbose: isVerbose)
         return
@@ -64,7 +64,8 @@ public enum HealthRequest: Equatable, Sendable {
     }
   }
 
-  /// Percent escapes are left as they are: no name or value that counts has any.
+  /// Splits a query string. Percent escapes are not decoded, because no supported parameter has
+  /// any.
   private static func parameters(_ query: String) -> [(name: Substring, value: String)] {
     query.split(byte: "&").map { part in
       guard let equals = part.firstIndex(of: "=") else { return (part, "") }
@@ -73,12 +74,12 @@ public enum HealthRequest: Equatable, Sendable {
   }
 }
 
-/// What is known when a health question is answered.
-public struct HealthFindings: Equatable, Sendable {
+/// The member state and read results from which a health request is evaluated.
+public struct HealthCheckInputs: Equatable, Sendable {
   public var alarms: [AlarmType]
   public var hasLeader: Bool
   public var isLearner: Bool
-  /// How the reads that were asked for ended.
+  /// The results of the reads that the request required.
   public var serializable: EtcdStatus
   public var linearizable: EtcdStatus
 
@@ -111,11 +112,12 @@ public struct PlainResponse: Equatable, Sendable {
 }
 
 extension HealthRequest {
-  /// The answer, in etcd's words: status 200 where all is well, 503 where not.
-  public func answer(_ findings: HealthFindings) -> PlainResponse {
+  /// Returns the response in etcd's format, with status 200 if the member is healthy and 503 if
+  /// not.
+  public func response(_ inputs: HealthCheckInputs) -> PlainResponse {
     switch self {
     case .health(let serializable, let excludedAlarms):
-      let reason = Self.complaint(findings, serializable: serializable, excluding: excludedAlarms)
+      let reason = Self.failureReason(inputs, serializable: serializable, excluding: excludedAlarms)
       let body = "{\"health\":\"\(reason == nil)\",\"reason\":\"\(reason ?? "")\"}"
       guard reason != nil else {
         return PlainResponse(status: 200, contentType: PlainResponse.text, body: body)
@@ -123,16 +125,16 @@ extension HealthRequest {
       return PlainResponse(status: 503, contentType: PlainResponse.text, body: body + "\n")
     case .checks(let checks, let verbose):
       var lines = ""
-      var isFine = true
+      var isHealthy = true
       for check in checks {
-        if let failure = Self.failure(of: check, findings) {
-          isFine = false
+        if let failure = Self.failure(of: check, inputs) {
+          isHealthy = false
           lines += "[-]\(check.rawValue) failed: \(failure)\n"
         } else {
           lines += "[+]\(check.rawValue) ok\n"
         }
       }
-      guard isFine else {
+      guard isHealthy else {
         return PlainResponse(status: 503, contentType: PlainResponse.text, body: lines + "\n")
       }
       return PlainResponse(
@@ -140,27 +142,27 @@ extension HealthRequest {
     }
   }
 
-  private static func complaint(
-    _ findings: HealthFindings, serializable: Bool, excluding excluded: [String]
+  private static func failureReason(
+    _ inputs: HealthCheckInputs, serializable: Bool, excluding excluded: [String]
   ) -> String? {
-    for alarm in findings.alarms where !excluded.contains(name(of: alarm)) {
+    for alarm in inputs.alarms where !excluded.contains(name(of: alarm)) {
       return "ALARM \(name(of: alarm))"
     }
-    if !serializable, !findings.hasLeader { return "RAFT NO LEADER" }
-    let read = serializable ? findings.serializable : findings.linearizable
+    if !serializable, !inputs.hasLeader { return "RAFT NO LEADER" }
+    let read = serializable ? inputs.serializable : inputs.linearizable
     return read == .ok ? nil : "RANGE ERROR:\(read.text)"
   }
 
-  static func failure(of check: HealthCheck, _ findings: HealthFindings) -> String? {
+  static func failure(of check: StoreHealthCheck, _ inputs: HealthCheckInputs) -> String? {
     switch check {
     case .dataCorruption:
-      findings.alarms.contains(.corrupt) ? "alarm activated: CORRUPT" : nil
+      inputs.alarms.contains(.corrupt) ? "alarm activated: CORRUPT" : nil
     case .serializableRead:
-      findings.serializable == .ok ? nil : "range error: \(findings.serializable.text)"
+      inputs.serializable == .ok ? nil : "range error: \(inputs.serializable.text)"
     case .linearizableRead:
-      findings.linearizable == .ok ? nil : "range error: \(findings.linearizable.text)"
+      inputs.linearizable == .ok ? nil : "range error: \(inputs.linearizable.text)"
     case .nonLearner:
-      findings.isLearner ? "not supported for learner" : nil
+      inputs.isLearner ? "not supported for learner" : nil
     }
   }
 

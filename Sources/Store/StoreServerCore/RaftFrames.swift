@@ -1,10 +1,10 @@
 import Base
 import Raft
 
-/// Makes frames of the messages between Raft nodes. What several followers lack of the log is
-/// encoded once for all of them: each frame has its own head, and shares the rest.
+/// Encodes Raft messages as frames. Entries that several followers need are encoded once: each
+/// frame has its own header and shares the rest.
 struct RaftFrames {
-  /// Of the last append in this turn.
+  /// The encoded entries of the last append in this step.
   private var entries: EncodedEntries?
 
   mutating func frame(_ message: Message) -> [Bytes] {
@@ -12,15 +12,15 @@ struct RaftFrames {
       return [PeerFrame.raft(message).encoded()]
     }
     let encoded: EncodedEntries
-    if let known = self.entries, known.match(entries) {
-      encoded = known
+    if let cached = self.entries, cached.matches(entries) {
+      encoded = cached
     } else {
       encoded = EncodedEntries(entries)
       self.entries = encoded
     }
-    return [PeerFrame.encodedHead(of: message)] + encoded.pieces
+    return [PeerFrame.encodedHeader(of: message)] + encoded.chunks
   }
 
-  /// Followers that need the same later get it anew: the memory is not kept for them.
-  mutating func endTurn() { entries = nil }
+  /// Releases the cached entries at the end of a step.
+  mutating func clearCache() { entries = nil }
 }

@@ -3,20 +3,21 @@ import EtcdAPI
 import KVStore
 
 extension StoreMember {
-  mutating func takeWatch(
+  mutating func handleWatch(
     _ origin: RequestOrigin, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
-    take(try RequestCheck.decode(body, as: WatchRequest.self), for: origin, as: identity)
+    handleWatchRequest(
+      try RequestCheck.decode(body, as: WatchRequest.self), for: origin, as: identity)
   }
 
   /// Opens a watch for a call of the Lock or Election service.
   mutating func watch(
     _ request: WatchCreateRequest, for origin: RequestOrigin, as identity: ClientIdentity?
   ) {
-    take(WatchRequest(requestUnion: .create(request)), for: origin, as: identity)
+    handleWatchRequest(WatchRequest(requestUnion: .create(request)), for: origin, as: identity)
   }
 
-  private mutating func take(
+  private mutating func handleWatchRequest(
     _ request: WatchRequest, for origin: RequestOrigin, as identity: ClientIdentity?
   ) {
     let stream = streams.watchStream(of: origin)
@@ -32,19 +33,19 @@ extension StoreMember {
     keySpace.closeWatchStream(stream)
   }
 
-  /// Ends a watch stream with a status; what it has asked for and not got yet is forgotten.
+  /// Ends a watch stream with a status, and drops its pending requests.
   mutating func endWatches(_ origin: RequestOrigin, _ status: EtcdStatus) {
     catchUp.watches.removeAll { $0.origin == origin }
     closeWatches(origin)
     reply.items.append(.end(origin, status))
   }
 
-  mutating func setCongested(_ origin: RequestOrigin, _ isCongested: Bool) {
+  mutating func setWatchCongested(_ origin: RequestOrigin, _ isCongested: Bool) {
     guard let stream = streams.watches[origin] else { return }
     keySpace.setCongested(stream: stream, isCongested)
   }
 
-  /// Tells watchers what happened, as much as one turn has room for.
+  /// Sends events to watchers, up to the limit for one step.
   mutating func pumpWatches() {
     guard keySpace.watchStreamCount > 0 else {
       isWatchBacklogged = false
@@ -54,12 +55,12 @@ extension StoreMember {
     keySpace.watchFragmentBytes = limits.requestBytesMax
     writeWatches { member, output in
       member.isWatchBacklogged = member.keySpace.pumpWatches(
-        bytesMax: limits.watchBytesPerTurn, now: member.now.instant,
+        bytesMax: limits.watchBytesPerStep, now: member.now.instant,
         progressPeriod: limits.watchProgressPeriod, header: member.header, into: &output)
     }
   }
 
-  /// Lets the key space write responses behind the reply's other messages, without a copy.
+  /// Lets the key space append watch responses directly to the reply buffer, without a copy.
   private mutating func writeWatches(
     _ body: (inout StoreMember, inout WatchOutput) -> Void
   ) {

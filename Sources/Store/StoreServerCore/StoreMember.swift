@@ -4,21 +4,21 @@ import KVStore
 import Raft
 public import WAL
 
-/// One member of the store without its sockets: Raft, the write-ahead log and the key space behind
-/// one list of events and one list of effects.
+/// One member of the store as a state machine without I/O. It combines Raft, the write-ahead log
+/// and the key space, and turns events into effects.
 ///
 /// ```
-///   requests --> gathered writes --propose--> Raft --store--> log --.disk--> durable
+///   requests --> queued writes ----propose--> Raft -persist-> log --.disk--> durable
 ///      |               (follower: forward)      |                              |
 ///      |                                        +---- append to peers          |
 ///      +--> reads --read index--> confirmed     +---- committed <--------------+
 ///                                   |                     |
-///                                   +---> key space <-- apply --> answers, watches
+///                                   +---> key space <-- apply --> responses, watches
 /// ```
 ///
-/// A turn is one `step`: it takes what happened, then applies what is committed, proposes what
-/// gathered, answers what can be answered, and hands out at most one write to the log.
-/// Deterministic: equal steps give equal effects.
+/// Each `step` handles its events, applies committed entries, proposes queued writes, serves the
+/// reads that are ready, and emits at most one write to the log. It is deterministic: the same
+/// steps produce the same effects.
 public struct StoreMember: ~Copyable, Core {
   public let configuration: MemberConfiguration
   /// The position at which recovery discarded an incomplete last batch of the log.
@@ -28,78 +28,79 @@ public struct StoreMember: ~Copyable, Core {
   var keySpace: KeySpace
   /// The last entry that the key space has applied.
   var applied: EntryID
-  /// When the last batch was applied: what has passed since is not in the cluster's time yet.
+  /// When the last batch was applied. The cluster time does not include the time since then.
   var appliedAt: Instant
   var now: Moment
-  /// A request that is taken in this turn times out then.
+  /// The deadline of requests that arrive in the current step.
   private(set) var requestDeadline = Instant(nanoseconds: 0)
   var isStopped = false
-  /// A tick has come in this turn.
+  /// Whether the current step has had a tick, so that timeouts must be checked.
   private var isExpiryDue = false
 
-  var pending: PendingWrites
-  var gathered = GatheredWrites()
+  var pendingWrites: PendingWrites
+  var proposalQueue = ProposalQueue()
   var heldWrites: [HeldWrite] = []
-  var forwards: ForwardLedger
-  /// The term that others' gathered writes are meant for.
-  var foreignTerm = Term.zero
+  var forwards: ForwardTracker
+  /// The term for which the queued writes of other members were forwarded.
+  var forwardedTerm = Term.zero
   var reads = ReadQueue()
   var ranges = OpenRanges()
   var backups: [OpenBackup] = []
-  /// These clients wait for the end of a defragmentation.
+  /// The clients that wait for a defragmentation to finish.
   var defragmenting: [RequestOrigin] = []
   var hashes = Deque<OpenHash>()
   var hashCheck = HashCheck()
   var damagedPeers: [NodeID] = []
-  /// Set while this member leads and may propose.
-  var clock: ClusterClock?
+  /// The cluster clock, which is set while this member is the leader and may propose.
+  var clusterClock: ClusterClock?
   var leaseClock = LeaseClock()
   var stalls: StallDetector
   var nodeQuotas = NodeQuotas()
   var streams = ClientStreams()
-  /// Looked up only: the order reaches no effect.
+  /// The open Lock and Election calls. Never iterated, to keep effects deterministic.
   var lockCalls: [RequestOrigin: LockCall] = [:]
-  var membership: Membership
-  var introduction: Introduction
-  var promises: Promises
+  var membership: MembershipState
+  var bootstrapCheck: BootstrapCheck
+  var rollbackDetector: RollbackDetector
   var earlyCampaign: EarlyCampaign?
 
   var raftFrames = RaftFrames()
-  /// Messages that wait for the log to be durable up to a store effect.
-  var held = Deque<HeldMessage>()
-  var storesBegun = StoreSequence.zero
-  var storesDone = StoreSequence.zero
+  /// The Raft messages that wait for a persist request to become durable.
+  var heldMessages = Deque<HeldMessage>()
+  var lastPersistRequested = PersistSequence.zero
+  var lastPersistCompleted = PersistSequence.zero
   var diskQueue = DiskQueue()
   var checkpoint: CheckpointState
   var snapshots = SnapshotTransfer()
-  /// Names leases whose identifier the client left to the server.
+  /// Generates IDs, such as those of leases for which the client specified none.
   var random: PRNG
 
   var effects: [MemberEffect] = []
   var reply = ReplyBatch()
   var counters = MemberCounters()
-  /// Watchers have more to hear than the last turn had room for.
+  /// Whether watchers have more events than the last step could send.
   var isWatchBacklogged = false
-  /// A read or write was queued after this turn had dispatched its requests.
+  /// Whether a read or write was queued after this step had dispatched its requests.
   private var hasLateRequests = false
-  var own = OwnProposals()
+  var systemProposals = SystemProposals()
   var catchUp: CatchUp
-  /// What the shell was last told to mark.
-  var marked = EntryID.zero
+  /// The entry of the last `AppliedMark` that was emitted.
+  var lastMarked = EntryID.zero
   var autoCompaction: AutoCompaction
 
-  /// Raft tolerates lost messages, and a disk that hangs must not fill the memory.
+  /// Further messages are dropped. Raft tolerates that, and a hung disk must not exhaust the
+  /// memory.
   private static let heldMessagesMax = 100_000
 
   struct HeldMessage {
-    let sequence: StoreSequence
+    let sequence: PersistSequence
     let peer: NodeID
     let frame: [Bytes]
   }
 
   // MARK: - Events
 
-  /// After a `.stop` nothing follows.
+  /// Handles the events and appends the resulting effects. Does nothing after a `.stop` effect.
   public mutating func step(
     _ events: [MemberEvent], at moment: Moment, into effects: inout [MemberEffect]
   ) {
@@ -112,31 +113,31 @@ public struct StoreMember: ~Copyable, Core {
     swap(&effects, &self.effects)
     let firstEffect = self.effects.count
     for event in events where !isStopped { handle(event) }
-    endTurn()
+    finishStep()
     discardEffectsIfDamaged(from: firstEffect)
     swap(&effects, &self.effects)
   }
 
   private mutating func handle(_ event: MemberEvent) {
     switch event {
-    case .started: beginEarlyCampaign()
+    case .started: startEarlyCampaign()
     case .tick: tick()
     case .resume: break
-    case .client(let event): take(event)
+    case .client(let event): handleClientEvent(event)
     case .received(let bytes, let peer): receive(bytes, from: peer)
     case .connected(let peer):
-      exchangePromises(with: peer)
-      shareRoster(with: peer)
+      exchangeWatermarks(with: peer)
+      sendMemberList(to: peer)
       snapshotPeerConnected(peer)
       campaignEarly()
     case .disconnected(let peer):
       membership.liveness.disconnected(peer)
-      advance(.disconnected(peer))
-      // Behind what an election has to write, which is more urgent.
-      promises.nextWrite = now.instant
-    case .dismissed: membership.isDismissed = true
-    case .heardOf(let roster): hear(of: roster)
-    case .replacementAsked(let peer):
+      stepRaft(.disconnected(peer))
+      // Save the watermarks at the next tick, after the more urgent writes of an election.
+      rollbackDetector.nextWrite = now.instant
+    case .removed: membership.isRemoved = true
+    case .memberListReceived(let memberList): adoptMemberList(from: memberList)
+    case .replacementRequested(let peer):
       raiseAlarm(forDamaged: peer)
       proposeReplacement(of: peer)
     case .verificationFailed(let file): fileFailedVerification(file)
@@ -145,11 +146,12 @@ public struct StoreMember: ~Copyable, Core {
     case .diskFailed(_, let error):
       log.failed()
       stop(.disk(error))
-    case .handOver: handOver()
+    case .transferLeadership: transferLeadership()
     }
   }
 
-  /// Work was put off so that a turn stays short: step `.resume` after what else is due.
+  /// Whether work was deferred to keep the step short. If so, deliver `.resume` after other pending
+  /// events.
   public var hasBacklog: Bool {
     !isStopped
       && (applied.index < raft.commitIndex || keySpace.isApplying
@@ -158,11 +160,11 @@ public struct StoreMember: ~Copyable, Core {
         || !hashCheck.computations.isEmpty || hasLateRequests)
   }
 
-  /// Says how far this member is, before any answer that shows it. Until it has caught up, the last
-  /// process' mark stays: it tells more.
-  private mutating func markApplied() {
-    guard applied != marked, catchUp.isOver else { return }
-    marked = applied
+  /// Emits the applied mark, before any response that exposes that state. Until the member has
+  /// caught up, the previous process's mark is kept because it may be further.
+  private mutating func emitAppliedMark() {
+    guard applied != lastMarked, catchUp.isComplete else { return }
+    lastMarked = applied
     effects.append(.mark(AppliedMark(applied)))
   }
 
@@ -173,55 +175,56 @@ public struct StoreMember: ~Copyable, Core {
   }
 
   private mutating func tick() {
-    membership.liveness.note(raft.progress, at: now.instant)
-    // Learners catch up, and peers come back, without an event of their own.
-    if membership.known.version > 0 { membership.isChanged = true }
-    advance(.tick)
+    membership.liveness.update(raft.progress, at: now.instant)
+    // No event signals that a learner has caught up or a peer is back, so check at every tick.
+    if membership.memberList.version > 0 { membership.isChanged = true }
+    stepRaft(.tick)
     campaignEarly()
     isExpiryDue = true
     expireBackups()
-    returnRefused()
+    requeueRejected()
     releaseHeldWrites()
     detectStalls()
     tickCatchUp()
-    maintain()
+    proposeMaintenance()
     tickSnapshot()
-    tickIntroduction()
+    tickBootstrapCheck()
     tickHashCheck()
-    tickPromises()
+    tickRollbackDetector()
   }
 
-  /// What every turn ends with. Order: replication leaves before the local disk is asked, and
-  /// answers leave last.
-  private mutating func endTurn() {
+  /// Does the work at the end of every step. Replication is emitted before the local disk write,
+  /// and responses last.
+  private mutating func finishStep() {
     if !isStopped { continueHashCheck() }
     guard !isStopped else { return }
     applyCommitted()
     guard !isStopped, keySpace.damagedSegment == nil else { return }
-    // Behind it: what came in the same turn as the time's end is answered by what it did.
+    // Expire after applying, so that a write that commits in the step of its deadline gets its
+    // result.
     if isExpiryDue { expireRequests() }
     isExpiryDue = false
     if !keySpace.isApplying { advanceCatchUp() }
-    markApplied()
+    emitAppliedMark()
     advanceMembership()
     dispatchWrites()
-    beginReads()
+    startReadRounds()
     flushLog()
-    // In the middle of a long deletion only Raft goes on, so that a leader keeps its office.
-    let queued = (pending.nextNumber, reads.addedCount)
-    if !keySpace.isApplying { serveState() }
-    hasLateRequests = queued != (pending.nextNumber, reads.addedCount)
+    // During a long deletion only Raft continues, so that a leader stays the leader.
+    let queued = (pendingWrites.nextNumber, reads.addedCount)
+    if !keySpace.isApplying { serveKeySpace() }
+    hasLateRequests = queued != (pendingWrites.nextNumber, reads.addedCount)
     if !reply.isEmpty {
       effects.append(.reply(reply))
-      reply = reply.successor
+      reply = reply.nextBatch
     }
-    raftFrames.endTurn()
-    if membership.isDismissed { stop(.removed) }
+    raftFrames.clearCache()
+    if membership.isRemoved { stop(.removed) }
   }
 
-  /// Does one turn's share of all that looks at the key space.
-  private mutating func serveState() {
-    answerReads()
+  /// Does one step's share of all work that reads the key space.
+  private mutating func serveKeySpace() {
+    serveReads()
     continueHashes()
     continueBackups()
     continueCompaction()
@@ -231,49 +234,50 @@ public struct StoreMember: ~Copyable, Core {
 
   // MARK: - Raft
 
-  /// Steps Raft and carries out what it asks for.
-  mutating func advance(_ event: RaftEvent) {
-    var list: [RaftEffect] = []
-    raft.step(event, into: &list)
-    perform(list)
+  /// Passes an event to Raft and performs the resulting effects.
+  mutating func stepRaft(_ event: RaftEvent) {
+    var raftEffects: [RaftEffect] = []
+    raft.step(event, into: &raftEffects)
+    perform(raftEffects)
   }
 
-  mutating func perform(_ list: [RaftEffect]) {
-    for effect in list {
+  mutating func perform(_ raftEffects: [RaftEffect]) {
+    for effect in raftEffects {
       switch effect {
-      case .store(let request):
-        storesBegun = request.sequence
+      case .persist(let request):
+        lastPersistRequested = request.sequence
         log.append(
-          StoreRequest(
+          PersistRequest(
             sequence: request.sequence, hardState: request.hardState,
-            entries: configuration.sealed(request.entries)))
+            entries: configuration.encrypted(request.entries)))
       case .send(let message):
         effects.append(.send(raftFrames.frame(message), to: message.to))
-      case .sendWhenStored(let message):
+      case .sendAfterPersist(let message):
         let frame = raftFrames.frame(message)
-        if storesBegun <= storesDone {
+        if lastPersistRequested <= lastPersistCompleted {
           effects.append(.send(frame, to: message.to))
-        } else if held.count < Self.heldMessagesMax {
-          held.append(HeldMessage(sequence: storesBegun, peer: message.to, frame: frame))
+        } else if heldMessages.count < Self.heldMessagesMax {
+          heldMessages.append(
+            HeldMessage(sequence: lastPersistRequested, peer: message.to, frame: frame))
         }
       case .committed:
-        // Applied at the end of the turn, in slices.
+        // Committed entries are applied at the end of the step, in slices.
         break
       case .roleChanged(let change):
-        roleChanged(change)
+        handleRoleChange(change)
       case .readReady(let context, let index):
-        catchUp.told(index)
+        catchUp.recordLeaderIndex(index)
         let index = configuration.wal.plantedBug.is(.readBeforeApplied) ? .zero : index
-        if context != CatchUp.context { reads.confirmed(context, at: index) }
+        if context != CatchUp.context { reads.confirm(context, at: index) }
       case .readFailed(CatchUp.context):
-        catchUp.isAsked = false
+        catchUp.isReadPending = false
       case .readFailed(let context):
         counters.readsRetried += 1
-        reads.failed(context)
+        reads.retry(context)
       case .sendSnapshot(let metadata, let peer):
-        snapshotAsked(metadata, by: peer)
+        reportSnapshotOffer(metadata, to: peer)
       case .installSnapshot(let metadata, let leader):
-        beginReceiving(metadata, from: leader)
+        startReceivingSnapshot(metadata, from: leader)
       }
     }
   }
@@ -282,16 +286,16 @@ public struct StoreMember: ~Copyable, Core {
     effects.append(.send([frame.encoded()], to: peer))
   }
 
-  private mutating func roleChanged(_ change: RoleChange) {
+  private mutating func handleRoleChange(_ change: RoleChange) {
     effects.append(.report(.roleChanged(change)))
     if change.leader != nil, change.leader != counters.lastLeader {
       counters.leaderChanges += 1
       counters.lastLeader = change.leader
     }
-    clock = nil
-    if configuration.wal.plantedBug.is(.writeProposedAgain) { returnLost(before: change.term) }
-    // What others forwarded was meant for one term of office.
-    refuseForeignWrites()
+    clusterClock = nil
+    if configuration.wal.plantedBug.is(.writeProposedAgain) { requeueLost(before: change.term) }
+    // Forwarded writes are valid only for the term in which they were sent.
+    rejectForwardedWrites()
   }
 
   private mutating func receive(_ bytes: Bytes, from peer: NodeID) {
@@ -302,8 +306,8 @@ public struct StoreMember: ~Copyable, Core {
       effects.append(.report(.malformedFrame(from: peer, error)))
       return
     }
-    guard !membership.peers.dismissed.contains(peer) else {
-      if frame != .dismissed { send(.dismissed, to: peer) }
+    guard !membership.peers.removed.contains(peer) else {
+      if frame != .removed { send(.removed, to: peer) }
       return
     }
     membership.liveness.received(from: peer)
@@ -311,22 +315,25 @@ public struct StoreMember: ~Copyable, Core {
     case .raft(let message):
       guard message.from == peer, message.to == configuration.id, fitsLog(message) else { return }
       clearAlarm(forDamaged: peer)
-      guard isIntroduced(to: peer) else {
-        introduce(to: peer)
+      guard acceptsRaftMessages(from: peer) else {
+        sendBootstrapCheck(to: peer)
         return
       }
-      // A leader's heartbeat names no more than what this member has told it to be durable.
-      if case .heartbeat(let had, _) = message.body, had > raft.lastIndex, message.term >= raft.term
+      // A heartbeat's commit index never exceeds what this member has acknowledged as durable.
+      if case .heartbeat(let acknowledged, _) = message.body, acknowledged > raft.lastIndex,
+        message.term >= raft.term
       {
-        return stop(.rolledBack(had: had, has: raft.lastIndex))
+        return stop(.rolledBack(acknowledged: acknowledged, actual: raft.lastIndex))
       }
-      advance(.received(message))
-    case .forward(let life, let number, let term, let commands):
-      guard forwards.take(peer, life: life, number: number) else { return }
-      takeForwarded(commands, from: peer, in: term)
-    case .refused(let term, let requests):
+      stepRaft(.received(message))
+    case .forward(let incarnation, let number, let term, let commands):
+      guard forwards.accept(peer, incarnation: incarnation, number: number) else { return }
+      handleForwarded(commands, from: peer, in: term)
+    case .forwardRejected(let term, let requests):
       for request in requests {
-        if let command = pending.takeRefused(request, in: term) { gathered.putAside(command) }
+        if let command = pendingWrites.reclaimRejected(request, in: term) {
+          proposalQueue.deferUntilTick(command)
+        }
       }
     case .fetch(let snapshot, let file, let offset):
       serveFetch(snapshot: snapshot, file: file, offset: offset, to: peer)
@@ -334,35 +341,35 @@ public struct StoreMember: ~Copyable, Core {
       receiveChunk(
         SnapshotChunk(snapshot: snapshot, file: file, offset: offset, total: total, bytes: bytes),
         from: peer)
-    case .gone(let snapshot):
-      snapshotGone(snapshot, from: peer)
-    case .introduction:
-      answerIntroduction(of: peer)
-    case .introduced(let isKnown):
-      introduced(to: peer, isKnown: isKnown)
-    case .roster(let roster): hear(of: roster)
-    case .promises(let promise, let found, let own):
+    case .snapshotExpired(let snapshot):
+      handleSnapshotExpired(snapshot, from: peer)
+    case .bootstrapCheck:
+      respondToBootstrapCheck(from: peer)
+    case .bootstrapCheckResponse(let isKnown):
+      handleBootstrapCheckResponse(from: peer, isKnown: isKnown)
+    case .memberList(let memberList): adoptMemberList(from: memberList)
+    case .watermarks(let watermark, let startup, let ownWatermark):
       clearAlarm(forDamaged: peer)
-      receive(promise, found: found, own: own, from: peer)
+      receive(watermark, startup: startup, own: ownWatermark, from: peer)
     case .damaged: raiseAlarm(forDamaged: peer)
     case .hashRequest(let point): receiveHashRequest(point, from: peer)
     case .hashResponse(let point, let hash): receive(hash: hash, at: point, from: peer)
     case .ping(let number): send(.pong(number), to: peer)
     case .pong(let number): receivePong(number, from: peer)
-    case .dismissed: membership.isDismissed = true
+    case .removed: membership.isRemoved = true
     }
   }
 
-  /// No entry may be longer than what the log can hold: such a peer is set up otherwise.
+  /// Whether all entries fit in a log segment. If not, the peer has different limits.
   private func fitsLog(_ message: Message) -> Bool {
     guard case .append(_, let entries, _) = message.body else { return true }
     let bytesMax = log.configuration.entryBytesMax - Encryption.overheadBytesMax
     return entries.allSatisfy { $0.payload.count <= bytesMax }
   }
 
-  // MARK: - The log
+  // MARK: - Write-ahead log
 
-  /// Hands out the next write to the log, if none is under way.
+  /// Submits the next write to the log, unless one is in progress.
   mutating func flushLog() {
     guard !log.isWriting else { return }
     do throws(WALError) {
@@ -375,7 +382,7 @@ public struct StoreMember: ~Copyable, Core {
     }
   }
 
-  /// Asks for the next piece of a spare segment, if one is needed.
+  /// Submits the next write of a spare segment, if one is needed.
   private mutating func prepareSpare() {
     if let operations = log.prepareSpare() { submit(operations, .spare) }
   }
@@ -387,31 +394,31 @@ public struct StoreMember: ~Copyable, Core {
   private mutating func diskCompleted(_ token: DiskToken) {
     switch diskQueue.end(token) {
     case .log:
-      promises.durableTerm = log.hardState.term
+      rollbackDetector.durableTerm = log.hardState.term
       if let sequence = log.completed() {
-        storesDone = sequence
-        releaseHeld()
-        advance(.stored(sequence))
+        lastPersistCompleted = sequence
+        sendHeldMessages()
+        stepRaft(.persisted(sequence))
       }
     case .spare:
       log.sparePrepared()
       prepareSpare()
-    case .checkpoint: checkpointWritten()
+    case .checkpoint: handleCheckpointWrite()
     case .snapshotSegment: snapshotSegmentWritten()
     case .snapshotManifest: snapshotManifestWritten()
     case .housekeeping: break
     }
   }
 
-  private mutating func releaseHeld() {
-    while let message = held.first, message.sequence <= storesDone {
-      _ = held.popFirst()
+  private mutating func sendHeldMessages() {
+    while let message = heldMessages.first, message.sequence <= lastPersistCompleted {
+      _ = heldMessages.popFirst()
       effects.append(.send(message.frame, to: message.peer))
     }
   }
 }
 
-/// What the disk was asked for and has not answered, in order.
+/// The outstanding disk submissions, in order.
 struct DiskQueue {
   enum Purpose {
     case log
@@ -419,7 +426,7 @@ struct DiskQueue {
     case checkpoint
     case snapshotSegment
     case snapshotManifest
-    /// Segments put aside, files removed: nothing waits for it.
+    /// Cleanup, such as recycling segments or removing files, which nothing waits for.
     case housekeeping
   }
 
@@ -435,7 +442,7 @@ struct DiskQueue {
     return token
   }
 
-  /// Traps where the disk answers out of order or twice.
+  /// Completes the oldest submission. Traps if the disk completes out of order or twice.
   mutating func end(_ token: DiskToken) -> Purpose {
     guard let first = outstanding.popFirst(), first.token == token else {
       preconditionFailure("submissions complete in order")
@@ -453,7 +460,7 @@ struct MemberCounters {
   var proposalsFailed: UInt64 = 0
   var readsFailed: UInt64 = 0
   var ranges: UInt64 = 0
-  var rangesAnswered: UInt64 = 0
+  var rangesServed: UInt64 = 0
   var readOnlyTransactions: UInt64 = 0
   var readsRetried: UInt64 = 0
   var watchEvents: UInt64 = 0

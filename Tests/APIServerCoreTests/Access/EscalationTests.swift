@@ -6,9 +6,9 @@ import Testing
 
 @testable import APIServerCore
 
-/// Expected texts are a kube-apiserver 1.33's.
-@Suite struct `Nobody grants what he does not hold` {
-  private let story = AccessStory()
+/// The expected messages are those of kube-apiserver 1.33.
+@Suite struct `Privilege escalation prevention` {
+  private let scenario = RBACScenario()
   private let roles = "/apis/rbac.authorization.k8s.io/v1/namespaces/w/roles"
   private let bindings = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings"
   private let writes: JSONValue = [
@@ -25,14 +25,14 @@ import Testing
       "roleRef": [
         "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": .string(role),
       ],
-      "subjects": [AccessStory.user("alice")],
+      "subjects": [RBACScenario.user("alice")],
     ]
   }
 
-  @Test func `a role with more than its writer has is refused`() {
-    story.clusterRole("writer", [writes])
-    story.bindCluster("writer", to: AccessStory.user("alice"))
-    let status = story.refusal(
+  @Test func `a role with more permissions than its writer has is rejected`() {
+    scenario.clusterRole("writer", [writes])
+    scenario.bindCluster("writer", to: RBACScenario.user("alice"))
+    let status = scenario.forbiddenStatus(
       .alice, "POST", roles,
       body: role([["apiGroups": [""], "resources": ["secrets"], "verbs": ["get", "list"]]]))
     #expect(
@@ -48,8 +48,8 @@ import Testing
   }
 
   @Test(arguments: ["POST", "PUT", "PATCH", "apply"])
-  func `what is only tried is refused too`(method: String) {
-    story.clusterRole(
+  func `a dry run that escalates privileges is also rejected`(method: String) {
+    scenario.clusterRole(
       "writer",
       [
         [
@@ -57,10 +57,10 @@ import Testing
           "verbs": ["create", "update", "patch", "get", "delete"],
         ]
       ])
-    story.bindCluster("writer", to: AccessStory.user("alice"))
+    scenario.bindCluster("writer", to: RBACScenario.user("alice"))
     let more = role([["apiGroups": [""], "resources": ["secrets"], "verbs": ["get"]]])
     if method != "POST" {
-      story.make(
+      scenario.create(
         roles,
         role([
           [
@@ -84,55 +84,55 @@ import Testing
     let body =
       method == "apply" ? more.adding("apiVersion", "rbac.authorization.k8s.io/v1") : more
     let query = method == "apply" ? "fieldManager=m&force=true&" : ""
-    let revision = story.harness.store.revision
+    let revision = scenario.harness.store.revision
     for dryRun in ["dryRun=All", ""] {
-      let answer = story.harness.send(
+      let response = scenario.harness.send(
         verb, "\(target)?\(query)\(dryRun)", user: .alice, fields: fields, body: body)
-      #expect(answer.code == 403, "\(answer.body.text)")
+      #expect(response.code == 403, "\(response.body.text)")
       #expect(
-        answer.json["message"]?.string?.contains(
+        response.json["message"]?.string?.contains(
           "is attempting to grant RBAC permissions not currently held") == true)
     }
-    #expect(story.harness.store.revision == revision)
+    #expect(scenario.harness.store.revision == revision)
   }
 
-  @Test func `deleting grants nothing`() {
-    story.clusterRole(
+  @Test func `deleting a role needs no escalation check`() {
+    scenario.clusterRole(
       "remover",
       [
         [
           "apiGroups": ["rbac.authorization.k8s.io"], "resources": ["*"], "verbs": ["delete"],
         ]
       ])
-    story.bindCluster("remover", to: AccessStory.user("alice"))
+    scenario.bindCluster("remover", to: RBACScenario.user("alice"))
     let rule: JSONValue = ["apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]]
-    story.make(
+    scenario.create(
       roles,
       ["kind": "Role", "metadata": ["name": "esc", "finalizers": ["a.b/c"]], "rules": [rule]])
-    story.clusterRole("all", [rule])
-    story.make(
+    scenario.clusterRole("all", [rule])
+    scenario.create(
       bindings,
       [
         "kind": "ClusterRoleBinding", "metadata": ["name": "esc", "finalizers": ["a.b/c"]],
         "roleRef": [
           "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "all",
         ],
-        "subjects": [AccessStory.user("bob")],
+        "subjects": [RBACScenario.user("bob")],
       ])
-    #expect(story.code(.alice, "DELETE", "\(roles)/esc") == 200)
-    #expect(story.code(.alice, "DELETE", "\(bindings)/esc") == 200)
+    #expect(scenario.code(.alice, "DELETE", "\(roles)/esc") == 200)
+    #expect(scenario.code(.alice, "DELETE", "\(bindings)/esc") == 200)
   }
 
-  @Test func `the binding of a role with more than its writer has is refused`() {
-    story.clusterRole("writer", [writes])
-    story.bindCluster("writer", to: AccessStory.user("alice"))
-    story.clusterRole(
+  @Test func `binding a role with more permissions than the writer has is rejected`() {
+    scenario.clusterRole("writer", [writes])
+    scenario.bindCluster("writer", to: RBACScenario.user("alice"))
+    scenario.clusterRole(
       "all",
       [
         ["apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]],
         ["nonResourceURLs": ["*"], "verbs": ["*"]],
       ])
-    let status = story.refusal(.alice, "POST", bindings, body: binding(of: "all"))
+    let status = scenario.forbiddenStatus(.alice, "POST", bindings, body: binding(of: "all"))
     #expect(
       status["message"]
         == """
@@ -140,18 +140,18 @@ import Testing
         (groups=["system:authenticated"]) is attempting to grant RBAC permissions not currently \
         held:\n{APIGroups:["*"], Resources:["*"], Verbs:["*"]}\n{NonResourceURLs:["*"], Verbs:["*"]}
         """)
-    let none = story.harness.send("POST", bindings, user: .alice, body: binding(of: "none"))
+    let none = scenario.harness.send("POST", bindings, user: .alice, body: binding(of: "none"))
     #expect(none.code == 404)
     #expect(none.json["message"] == #"clusterroles.rbac.authorization.k8s.io "none" not found"#)
   }
 
-  @Test func `who holds it, or may escalate or bind, grants it`() {
+  @Test func `a user who holds a permission or may escalate or bind can grant it`() {
     let secrets: JSONValue = [
       "apiGroups": [""], "resources": ["secrets"], "verbs": ["get", "list"],
     ]
-    story.clusterRole("holder", [writes, secrets])
-    story.bindCluster("holder", to: AccessStory.user("alice"))
-    story.clusterRole(
+    scenario.clusterRole("holder", [writes, secrets])
+    scenario.bindCluster("holder", to: RBACScenario.user("alice"))
+    scenario.clusterRole(
       "trusted",
       [
         writes,
@@ -160,22 +160,22 @@ import Testing
           "verbs": ["escalate", "bind"],
         ],
       ])
-    story.bindCluster("trusted", to: AccessStory.group("team"))
+    scenario.bindCluster("trusted", to: RBACScenario.group("team"))
     #expect(
-      story.harness.send("POST", roles, user: .alice, body: role([secrets])).code == 201)
+      scenario.harness.send("POST", roles, user: .alice, body: role([secrets])).code == 201)
     #expect(
-      story.harness.send("POST", bindings, user: .bob, body: binding(of: "holder")).code == 201)
+      scenario.harness.send("POST", bindings, user: .bob, body: binding(of: "holder")).code == 201)
     let more: JSONValue = [
       "kind": "Role", "metadata": ["name": "more"],
       "rules": [["apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]]],
     ]
-    #expect(story.harness.send("POST", roles, user: .bob, body: more).code == 201)
+    #expect(scenario.harness.send("POST", roles, user: .bob, body: more).code == 201)
   }
 
-  @Test func `an aggregated role can gather anything`() {
-    story.clusterRole("writer", [writes])
-    story.bindCluster("writer", to: AccessStory.user("alice"))
-    let status = story.refusal(
+  @Test func `an aggregated role requires cluster-admin privileges`() {
+    scenario.clusterRole("writer", [writes])
+    scenario.bindCluster("writer", to: RBACScenario.user("alice"))
+    let status = scenario.forbiddenStatus(
       .alice, "POST", "/apis/rbac.authorization.k8s.io/v1/clusterroles",
       body: [
         "kind": "ClusterRole", "metadata": ["name": "agg"],
@@ -190,14 +190,14 @@ import Testing
   }
 }
 
-@Suite struct `What one set of rules lacks of another` {
+@Suite struct `Coverage of policy rules` {
   private func rule(
     _ verbs: [String], _ resources: [String], names: [String] = [], groups: [String] = [""]
   ) -> PolicyRule {
     PolicyRule(verbs: verbs, groups: groups, resources: resources, names: names)
   }
 
-  @Test func `several rules together may cover one`() {
+  @Test func `several rules together can cover one rule`() {
     let held = [rule(["get"], ["pods"]), rule(["list"], ["pods", "secrets"])]
     #expect(PolicyRule.missing(from: held, of: [rule(["get", "list"], ["pods"])]).isEmpty)
     #expect(
@@ -205,7 +205,7 @@ import Testing
         == [rule(["watch"], ["pods"]), rule(["get", "watch"], ["secrets"])])
   }
 
-  @Test func `names, subresources and stars are weighed`() {
+  @Test func `coverage accounts for names, subresources and wildcards`() {
     #expect(
       PolicyRule.missing(
         from: [rule(["get"], ["pods"], names: ["a"])], of: [rule(["get"], ["pods"])])
@@ -226,7 +226,7 @@ import Testing
         == [PolicyRule(verbs: ["get"], paths: ["/apis"])])
   }
 
-  @Test func `a rule of too many parts counts as not held`() {
+  @Test func `a rule with too many combinations counts as not covered`() {
     let many = (0..<200).map { "r\($0)" }
     let huge = rule(many, many)
     #expect(PolicyRule.missing(from: [rule(["get"], ["pods"])], of: [huge]) == [huge])

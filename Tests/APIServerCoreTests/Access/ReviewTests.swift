@@ -6,9 +6,9 @@ import Testing
 
 @testable import APIServerCore
 
-/// Codes, reasons and texts are a kube-apiserver 1.33's.
-@Suite struct `Reviews answer and keep nothing` {
-  private let tokens = TokenStory()
+/// The codes, reasons and messages are those of kube-apiserver 1.33.
+@Suite struct `Access and token reviews` {
+  private let tokens = TokenScenario()
   private var harness: APIHarness { tokens.harness }
 
   private static let authorization = "/apis/authorization.k8s.io/v1"
@@ -26,12 +26,12 @@ import Testing
       ])
   }
 
-  @Test func `who may do what is told with the reason`() {
-    tokens.story.role(
+  @Test func `an access review returns the decision and its reason`() {
+    tokens.scenario.role(
       "reader", [["apiGroups": [""], "resources": ["pods"], "verbs": ["get"]]])
-    tokens.story.bind("reader", to: AccessStory.group("team"))
-    let asked: JSONValue = ["namespace": "w", "verb": "get", "resource": "pods"]
-    let allowed = access(asked, .init(name: "groups", value: ["team"]))
+    tokens.scenario.bind("reader", to: RBACScenario.group("team"))
+    let attributes: JSONValue = ["namespace": "w", "verb": "get", "resource": "pods"]
+    let allowed = access(attributes, .init(name: "groups", value: ["team"]))
     #expect(allowed.code == 201)
     #expect(
       allowed.json["status"]
@@ -39,8 +39,8 @@ import Testing
           "allowed": true,
           "reason": #"RBAC: allowed by RoleBinding "reader/w" of Role "reader" to Group "team""#,
         ])
-    #expect(allowed.json["spec"]?["resourceAttributes"] == asked)
-    let denied = access(asked, .init(name: "user", value: "u"))
+    #expect(allowed.json["spec"]?["resourceAttributes"] == attributes)
+    let denied = access(attributes, .init(name: "user", value: "u"))
     #expect(denied.json["status"] == ["allowed": false])
     let own = access(
       ["verb": "*", "resource": "*", "group": "*"], as: "selfsubjectaccessreviews",
@@ -52,7 +52,7 @@ import Testing
     #expect(path.json["status"] == ["allowed": false])
   }
 
-  @Test func `a review that says too little is invalid`() {
+  @Test func `an incomplete review is invalid`() {
     let nothing = access(nil, .init(name: "user", value: "u"))
     #expect(nothing.code == 422)
     #expect(
@@ -80,7 +80,7 @@ import Testing
     #expect(both.code == 422)
   }
 
-  @Test func `a local review is about its namespace`() {
+  @Test func `a local review applies to its namespace`() {
     let local = "namespaces/w/localsubjectaccessreviews"
     let user = JSONObject.Member(name: "user", value: "u")
     let kind = "LocalSubjectAccessReview"
@@ -94,14 +94,14 @@ import Testing
       ).code == 422)
   }
 
-  @Test func `rules of a namespace are told`() {
-    tokens.letAsk()
-    tokens.story.role(
+  @Test func `a rules review lists the rules of a namespace`() {
+    tokens.allowSelfReviews()
+    tokens.scenario.role(
       "reader",
       [["apiGroups": [""], "resources": ["pods"], "verbs": ["get"], "resourceNames": ["a"]]])
-    tokens.story.bind("reader", to: AccessStory.user("alice"))
-    tokens.story.clusterRole("paths", [["nonResourceURLs": ["/x"], "verbs": ["get"]]])
-    tokens.story.bindCluster("paths", to: AccessStory.user("alice"))
+    tokens.scenario.bind("reader", to: RBACScenario.user("alice"))
+    tokens.scenario.clusterRole("paths", [["nonResourceURLs": ["/x"], "verbs": ["get"]]])
+    tokens.scenario.bindCluster("paths", to: RBACScenario.user("alice"))
     func rules(_ spec: JSONValue) -> APIResponse {
       harness.send(
         "POST", "\(Self.authorization)/selfsubjectrulesreviews", user: .alice,
@@ -119,7 +119,7 @@ import Testing
     #expect(rules([:]).code == 400)
   }
 
-  @Test func `a token is reviewed`() {
+  @Test func `a TokenReview validates a token`() {
     func review(_ spec: JSONValue) -> APIResponse {
       harness.send(
         "POST", "/apis/authentication.k8s.io/v1/tokenreviews",
@@ -141,7 +141,7 @@ import Testing
         == ["vault"])
   }
 
-  @Test func `a token for another audience is told so`() {
+  @Test func `a TokenReview reports an audience mismatch`() {
     let spec: JSONValue = [
       "token": .string(tokens.token(["audiences": ["vault", "other"]])), "audiences": ["x"],
     ]
@@ -155,8 +155,8 @@ import Testing
         """)
   }
 
-  @Test func `one bearer asks about another's token`() {
-    tokens.story.clusterRole(
+  @Test func `a token's bearer can review another token`() {
+    tokens.scenario.clusterRole(
       "delegator",
       [
         [
@@ -164,7 +164,7 @@ import Testing
           "verbs": ["create"],
         ]
       ])
-    tokens.story.bindCluster("delegator", to: AccessStory.account("w", "robot"))
+    tokens.scenario.bindCluster("delegator", to: RBACScenario.account("w", "robot"))
     func review(_ token: String) -> APIResponse {
       harness.send(
         "POST", "/apis/authentication.k8s.io/v1/tokenreviews", user: nil,
@@ -175,8 +175,8 @@ import Testing
     #expect(review(tokens.token()).json["status"]?["authenticated"] == true)
   }
 
-  /// Typed clients of Kubernetes 1.32 and later send protobuf and accept it first (facts,
-  /// kubectl-wire.md section 1).
+  /// Typed clients of Kubernetes 1.32 and later send protobuf and prefer it in responses
+  /// (kubectl-wire.md section 1).
   @Test(arguments: [
     ("authorization.k8s.io", "SelfSubjectAccessReview"),
     ("authorization.k8s.io", "SubjectAccessReview"),
@@ -184,7 +184,9 @@ import Testing
     ("authentication.k8s.io", "SelfSubjectReview"),
     ("authentication.k8s.io", "TokenReview"),
   ])
-  func `are answered as the client accepts them`(group: String, kind: String) throws {
+  func `a review is returned in the format that the client accepts`(group: String, kind: String)
+    throws
+  {
     let specs: [String: JSONValue] = [
       "SelfSubjectAccessReview": [
         "resourceAttributes": ["verb": "get", "resource": "pods", "namespace": "w"]
@@ -212,13 +214,14 @@ import Testing
       ], body: try ProtobufObject.encode(object))
     request.certificate = .administrator
     let id = harness.server.begin(request)
-    let protobuf = try #require(harness.server.answers[id])
+    let protobuf = try #require(harness.server.responses[id])
     #expect(protobuf.code == 201)
     #expect(protobuf.fields["content-type"] == "application/vnd.kubernetes.protobuf")
     let decoded = try ProtobufObject.decode(protobuf.body)
     #expect(decoded["kind"] == json.json["kind"])
     #expect(
-      decoded["status"]?.sorted.fieldsThat(json.json["status"]) == json.json["status"]?.sorted)
+      decoded["status"]?.sorted.restrictedToFields(json.json["status"])
+        == json.json["status"]?.sorted)
     let yaml = harness.send(
       "POST", path, fields: ["accept": "application/yaml"], body: .object(object))
     #expect(yaml.code == 201 && yaml.fields["content-type"] == "application/yaml")
@@ -228,14 +231,14 @@ import Testing
     #expect(none.code == 406)
   }
 
-  @Test func `other methods are not allowed`() {
+  @Test func `methods other than POST are not allowed`() {
     #expect(harness.send("GET", "\(Self.authorization)/subjectaccessreviews").code == 405)
     #expect(
       harness.send("GET", "/api/v1/namespaces/w/serviceaccounts/robot/token").code == 405)
     #expect(harness.send("POST", "\(Self.authorization)/nonsense").code == 404)
   }
 
-  @Test func `bodies that are no reviews are refused`() {
+  @Test func `a body that is not a review is rejected`() {
     let bodies: [JSONValue] = [[], 1, ["kind": "Pod"], ["spec": []], ["spec": ["token": 1]]]
     for body in bodies {
       #expect(
@@ -245,20 +248,20 @@ import Testing
   }
 }
 
-@Suite struct `Tokens are asked for` {
-  private let tokens = TokenStory()
+@Suite struct `Token requests` {
+  private let tokens = TokenScenario()
   private var harness: APIHarness { tokens.harness }
 
-  @Test func `with the defaults of Kubernetes`() throws {
-    let answer = tokens.request([:])
-    #expect(answer.code == 201)
-    let spec = answer.json["spec"]
+  @Test func `a token request gets Kubernetes' defaults`() throws {
+    let response = tokens.request([:])
+    #expect(response.code == 201)
+    let spec = response.json["spec"]
     #expect(spec?["audiences"] == ["https://kubernetes.default.svc.cluster.local"])
     #expect(spec?["expirationSeconds"] == 3600)
     #expect(spec?.object?["boundObjectRef"]?.isNull == true)
-    // 2024-01-02T03:04:05Z and an hour.
-    #expect(answer.json["status"]?["expirationTimestamp"] == "2024-01-02T04:04:05Z")
-    let token = try #require(answer.json["status"]?["token"]?.string)
+    // One hour after 2024-01-02T03:04:05Z.
+    #expect(response.json["status"]?["expirationTimestamp"] == "2024-01-02T04:04:05Z")
+    let token = try #require(response.json["status"]?["token"]?.string)
     let claims = try JSONValue(parsing: #require(harness.tokens[token]))
     #expect(claims["iss"] == "https://kubernetes.default.svc.cluster.local")
     #expect(claims["sub"] == "system:serviceaccount:w:robot")
@@ -268,7 +271,7 @@ import Testing
     #expect(claims["kubernetes.io"]?["serviceaccount"]?["name"] == "robot")
   }
 
-  @Test func `with bounds on their life`() {
+  @Test func `a token's lifetime must be within the limits`() {
     let short = tokens.request(["expirationSeconds": 5])
     #expect(short.code == 422)
     #expect(
@@ -285,7 +288,7 @@ import Testing
     #expect(tokens.request(["expirationSeconds": 9_223_372_036_854_775_807]).code == 422)
   }
 
-  @Test func `only for what is there`() {
+  @Test func `a token is issued only for objects that exist`() {
     let account = tokens.request([:], for: "zz")
     #expect(account.code == 404)
     #expect(account.json["message"] == #"serviceaccounts "zz" not found"#)
@@ -300,9 +303,9 @@ import Testing
     #expect(map.json["message"] == "cannot bind token to object of type /v1, Kind=ConfigMap")
   }
 
-  @Test func `bound to an object they end with it`() throws {
-    tokens.letAsk()
-    tokens.story.make(
+  @Test func `a bound token is invalidated when its object is deleted`() throws {
+    tokens.allowSelfReviews()
+    tokens.scenario.create(
       "/api/v1/namespaces/w/secrets", ["kind": "Secret", "metadata": ["name": "s"]])
     let bound: JSONValue = ["kind": "Secret", "apiVersion": "v1", "name": "s"]
     let token = tokens.token(["boundObjectRef": bound])
@@ -313,7 +316,7 @@ import Testing
       "kind": "Pod", "metadata": ["name": "p"],
       "spec": ["serviceAccountName": "robot", "containers": [["name": "c", "image": "i"]]],
     ]
-    tokens.story.make("/api/v1/namespaces/w/pods", pod)
+    tokens.scenario.create("/api/v1/namespaces/w/pods", pod)
     let user = try #require(
       tokens.user(
         tokens.token(["boundObjectRef": ["kind": "Pod", "apiVersion": "v1", "name": "p"]])))
@@ -325,14 +328,15 @@ import Testing
 }
 
 extension JSONValue {
-  /// Without members that `other` leaves out: zero in protobuf's answers, which have all fields.
-  fileprivate func fieldsThat(_ other: JSONValue?) -> JSONValue {
+  /// Returns the value without the members that `other` omits, because protobuf responses include
+  /// zero values for all fields.
+  fileprivate func restrictedToFields(_ other: JSONValue?) -> JSONValue {
     guard case .object(let object) = self else { return self }
     return .object(
       JSONObject(
         object.members.compactMap { member in
           guard let known = other?[member.name] else { return nil }
-          return .init(name: member.name, value: member.value.fieldsThat(known))
+          return .init(name: member.name, value: member.value.restrictedToFields(known))
         }))
   }
 }

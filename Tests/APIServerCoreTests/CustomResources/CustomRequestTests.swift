@@ -8,11 +8,11 @@ import Testing
 
 /// The requests of sections 3 to 5 of `extensions.md`.
 @Suite struct `Custom objects` {
-  private typealias Cluster = DefinedCluster
-  private let cluster = DefinedCluster()
+  private typealias Cluster = CRDCluster
+  private let cluster = CRDCluster()
   private var harness: APIHarness { cluster.harness }
-  private let objs = DefinedCluster.path("Obj")
-  private let subs = DefinedCluster.path("Sub")
+  private let objs = CRDCluster.path("Obj")
+  private let subs = CRDCluster.path("Sub")
 
   init() {
     let text: JSONValue = ["type": "string"]
@@ -37,8 +37,8 @@ import Testing
       "Sub", versions: [Cluster.version("v1", ["subresources": ["status": [:], "scale": scale]])])
   }
 
-  @Test func `are refused as recorded`() throws {
-    var rows = try RecordedAnswers(section: 3, from: "update without resourceVersion")
+  @Test func `invalid requests are rejected as recorded`() throws {
+    var rows = try RecordedResponses(section: 3, from: "update without resourceVersion")
     let big = objs + "/big"
     let created = cluster.create("Obj", "big").json
     cluster.patch(big, ["spec": ["i": 1]])
@@ -64,14 +64,14 @@ import Testing
     try rows.check("field selector", cluster.get(objs + "?fieldSelector=spec.i%3D1"))
     try rows.check(
       "Accept only", cluster.get(big, accept: "application/vnd.kubernetes.protobuf"),
-      departure: .init(omitted: " (the Status itself comes as protobuf)"))
+      deviation: .init(omitted: " (the Status itself comes as protobuf)"))
     let yaml = "apiVersion: e.example/v1\nkind: Obj\nmetadata: {name: yaml}\n"
     try rows.check("YAML body", cluster.post(objs, text: yaml, type: "application/yaml"))
     try rows.check("text/plain", cluster.post(objs, text: yaml, type: "text/plain"))
     try rows.check("no Content-Type", cluster.post(objs, text: new.text(), type: nil))
     let future = harness.begin("GET", big + "?resourceVersion=99999999")
-    harness.pass(.seconds(4))
-    try rows.check("GET with", #require(harness.server.answers[future]), masks: ["775"])
+    harness.advance(.seconds(4))
+    try rows.check("GET with", #require(harness.server.responses[future]), masks: ["775"])
     try rows.check(
       "list limit", cluster.get(objs + "?limit=1&continue=abc"))
     try rows.check("watch with", cluster.get(objs + "?watch=true&resourceVersion=abc"))
@@ -79,7 +79,7 @@ import Testing
     rows.finish()
   }
 
-  private func checkScopesAndDeletion(_ rows: inout RecordedAnswers) throws {
+  private func checkScopesAndDeletion(_ rows: inout RecordedResponses) throws {
     cluster.define("Clu", spec: ["scope": "Cluster"])
     func post(_ kind: String, _ more: JSONValue = [:]) -> APIResponse {
       let path = "/apis/e.example/v1/\(kind.lowercased())s"
@@ -101,7 +101,7 @@ import Testing
       cluster.patch(objs + "/held", ["metadata": ["finalizers": ["a.b/c", "d.e/f"]]]))
   }
 
-  @Test func `in protobuf are refused with 415, and their metadata is served in it`() throws {
+  @Test func `protobuf bodies get a 415, but metadata is served as protobuf`() throws {
     let type: Bytes = "application/vnd.kubernetes.protobuf"
     #expect(try cluster.post(objs, text: "k8s\0", type: type).code == 415)
     cluster.create("Obj", "a")
@@ -112,7 +112,7 @@ import Testing
     #expect(partial.fields["content-type"] == type)
   }
 
-  @Test func `have their members in the order of their names, wherever they are answered`() {
+  @Test func `fields are sorted by name in every response`() {
     let watch = harness.begin("GET", subs + "?watch=true")
     let created = cluster.create("Sub", "a", ["spec": ["b": 1, "a": 2], "data": ["uid": "x"]]).json
     let list = cluster.get(subs).json
@@ -132,8 +132,8 @@ import Testing
       type: "apply-patch+yaml")
   }
 
-  @Test func `are applied by their sets and list maps as recorded`() throws {
-    var rows = try RecordedAnswers(section: 4)
+  @Test func `server-side apply merges sets and list maps as recorded`() throws {
+    var rows = try RecordedResponses(section: 4)
     let first = apply(
       "m1", ["set": ["a", "b"], "map": [["k": "x", "v": "1"]], "ar": ["a"], "i": 1])
     #expect(first.json["spec"]?["d"] == "dd")
@@ -156,7 +156,7 @@ import Testing
     ]
     for (idea, spec) in unfit {
       try rows.check(
-        "apply: " + idea, apply("m3", spec), departure: .init(code: 400, reason: "BadRequest"))
+        "apply: " + idea, apply("m3", spec), deviation: .init(code: 400, reason: "BadRequest"))
     }
     try rows.check("apply without", apply("", [:]))
     let managed = Cluster.object(
@@ -171,7 +171,7 @@ import Testing
         == #"Apply failed with 1 conflict: conflict with "upd" using e.example/v1: .spec.i"#)
   }
 
-  @Test func `keep their status apart, and count every other change`() {
+  @Test func `the status is written separately and other changes increase the generation`() {
     let a = subs + "/a"
     #expect(cluster.create("Sub", "a", ["spec": [:], "status": ["x": 1]]).json["status"] == nil)
     let all: JSONValue = ["metadata": ["labels": ["a": "b"]], "other": 1, "status": ["x": 2]]
@@ -188,8 +188,8 @@ import Testing
     #expect(plain["status"] == ["x": 1] && plain["metadata"]?["generation"] == 2)
   }
 
-  @Test func `scale as recorded`() throws {
-    var rows = try RecordedAnswers(section: 5)
+  @Test func `the scale subresource responds as recorded`() throws {
+    var rows = try RecordedResponses(section: 5)
     let scale = subs + "/a/scale"
     cluster.create("Sub", "a", ["spec": [:]])
     try rows.check("GET scale, no value", cluster.get(scale))
@@ -211,10 +211,10 @@ import Testing
     rows.finish()
   }
 
-  @Test func `have the cells that were recorded`() throws {
+  @Test func `table cells match the recorded ones`() throws {
     let fraction = try JSONValue(parsing: "1.5")
     let table: Bytes = "application/json;as=Table;g=meta.k8s.io;v=v1"
-    // Each entry has the beginning of a row, and the columns of which that row tells.
+    // Each entry has the start of a row, and the columns that the row describes.
     let rows: [(start: String, columns: [(type: String, path: String)])] = [
       ("string", ["color", "size", "l", "o"].map { ("string", ".spec." + $0) }),
       ("string, path `.spec.l", [("string", ".spec.l[*]"), ("string", ".spec.l[0]")]),
@@ -225,13 +225,13 @@ import Testing
       ("any", ["string", "integer", "number", "boolean", "date"].map { ($0, ".spec.none") }),
     ]
     let recorded = try RecordedTable.extensions.get().rows.filter {
-      $0.section.hasPrefix("5. ") && $0.cells.count == 2 && $0.idea != "column type"
+      $0.section.hasPrefix("5. ") && $0.cells.count == 2 && $0.title != "column type"
     }
     try #require(recorded.count == rows.count)
     var cells: [JSONValue] = []
     for (row, (start, columns)) in zip(recorded, rows) {
-      #expect(row.idea.hasPrefix(start))
-      row.place.noteCompared()
+      #expect(row.title.hasPrefix(start))
+      row.location.markCompared()
       let texts = row.cells[1] == "its value" ? [#""v""#] : row.quotes(1)
       cells += try columns.indices.map { try JSONValue(parsing: Bytes(texts[$0 % texts.count])) }
     }
@@ -241,7 +241,7 @@ import Testing
     }
     cluster.define(
       "Col", versions: [Cluster.version("v1", ["additionalPrinterColumns": .array(columns)])])
-    // This many seconds passed from the row's date to the day of the recording.
+    // The seconds from the row's date to the day of the recording.
     let recordedAge: Int64 = 2543 * 86_400
     let spec: JSONValue = [
       "color": "red", "size": 4, "l": ["x", "y"], "o": ["x": "1"], "f": fraction, "b": true,
@@ -258,7 +258,7 @@ import Testing
     #expect(plain.map { [$0["name"], $0["type"]] } == [["Name", "string"], ["Age", "date"]])
   }
 
-  @Test func `are selected by the fields that their definition names`() {
+  @Test func `field selectors match the CRD's selectable fields`() {
     let schema = Cluster.schema(["color": ["type": "string"], "a": ["type": "integer"]])
     let fields: JSONValue = [["jsonPath": ".spec.color"], ["jsonPath": ".spec.a"]]
     cluster.define(
@@ -278,7 +278,7 @@ import Testing
     #expect(frames.allSatisfy { $0["object"]?["spec"]?["a"] == 1 })
   }
 
-  @Test func `show a default that came after them, and a watch ends with the old schema`() {
+  @Test func `a default added later applies to existing objects and ends open watches`() {
     cluster.create("Obj", "a", ["spec": ["i": 1]])
     let watch = harness.begin("GET", objs + "?watch=true")
     let schema = Cluster.schema(["later": ["type": "string", "default": "x"]])

@@ -7,13 +7,13 @@ import Testing
 
 @testable import APIServerCore
 
-/// Whatever clients send: every request is answered, and what is in the store afterwards is such
-/// that the registry would take it again.
-@Suite struct `An API server among mad clients` {
+/// Whatever clients send, every request gets a response, and every stored object would pass
+/// validation again.
+@Suite struct `Fuzzing the API server` {
   private static let requestsPerSeed = 60
 
   @Test(arguments: fuzzSeeds)
-  func `answers each request once and keeps only good objects`(seed: UInt64) {
+  func `each request gets one response and only valid objects are stored`(seed: UInt64) {
     let harness = APIHarness()
     for name in ["w", "other"] {
       harness.send(
@@ -24,10 +24,10 @@ import Testing
     var sent: [(id: RequestID, request: APIRequest)] = []
     for object in FuzzObjects.all {
       let kind = Kind(of: object)
-      let folder = kind.isNamespaced ? "/namespaces/w" : ""
+      let directory = kind.isNamespaced ? "/namespaces/w" : ""
       let group = kind.group.isEmpty ? "/api/v1" : "/apis/\(kind.apiVersion)"
       if mutation.chance(1, in: 2) {
-        harness.send("POST", "\(group)\(folder)/\(kind.plural)", body: object)
+        harness.send("POST", "\(group)\(directory)/\(kind.plural)", body: object)
       }
     }
     var written = WrittenObjects()
@@ -35,22 +35,22 @@ import Testing
       let request = mutation.request()
       let id = harness.server.begin(request)
       sent.append((id, request))
-      // Whatever it was answered.
-      for object in written.take(from: harness) { ObjectCheck.check(object, "seed \(seed)") }
-      if mutation.chance(1, in: 10) { harness.pass(.milliseconds(300)) }
+      // The stored objects must be valid regardless of the response.
+      for object in written.drain(from: harness) { ObjectCheck.check(object, "seed \(seed)") }
+      if mutation.chance(1, in: 10) { harness.advance(.milliseconds(300)) }
     }
-    harness.pass(.seconds(62))
+    harness.advance(.seconds(62))
     for (id, request) in sent {
       let server = harness.server
       #expect(
-        server.answers[id] != nil || server.heads[id] != nil || server.forwarded[id] != nil
+        server.responses[id] != nil || server.heads[id] != nil || server.forwarded[id] != nil
           || server.proxied[id] != nil,
         "seed \(seed): \(request.method) \(request.target) has no answer")
     }
     for object in harness.objects { ObjectCheck.check(object, "seed \(seed)") }
   }
 
-  @Test func `the mad clients do get something written`() {
+  @Test func `some fuzzed requests succeed in writing objects`() {
     var written = 0
     var codes: Set<Int> = []
     for seed in UInt64(0)..<10 {
@@ -61,7 +61,7 @@ import Testing
       var mutation = RequestMutation(seed: seed)
       for _ in 0..<Self.requestsPerSeed {
         let id = harness.server.begin(mutation.request())
-        if let code = harness.server.answers[id]?.code { codes.insert(code) }
+        if let code = harness.server.responses[id]?.code { codes.insert(code) }
       }
       written += harness.objects.count
     }
@@ -69,8 +69,8 @@ import Testing
     #expect(codes.isSuperset(of: [200, 201, 400, 404, 415, 422]))
   }
 
-  /// Sound bodies are taken, and the others are refused by what is wrong with them.
-  @Test func `the mad clients get protobuf written`() {
+  /// Valid bodies are accepted, and the others are rejected with the matching error.
+  @Test func `some fuzzed protobuf requests succeed in writing objects`() {
     var codes: [Int: Int] = [:]
     for seed in UInt64(0)..<6 {
       let harness = APIHarness()
@@ -85,7 +85,7 @@ import Testing
           body: mutation.protobuf(object))
         request.certificate = .administrator
         let id = harness.server.begin(request)
-        if let code = harness.server.answers[id]?.code { codes[code, default: 0] += 1 }
+        if let code = harness.server.responses[id]?.code { codes[code, default: 0] += 1 }
       }
       for object in harness.objects { ObjectCheck.check(object, "seed \(seed)") }
     }

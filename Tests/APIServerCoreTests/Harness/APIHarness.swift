@@ -7,31 +7,32 @@ import Testing
 
 @testable import APIServerCore
 
-/// API servers in front of one store, on one clock, without sockets.
+/// Runs API servers against one store and one simulated clock, without sockets.
 ///
 ///     let harness = APIHarness()
-///     let made = harness.send("POST", "/api/v1/namespaces", body: ["kind": "Namespace", ...])
+///     let created = harness.send("POST", "/api/v1/namespaces", body: ["kind": "Namespace", ...])
 ///     let watch = harness.begin("GET", "/api/v1/pods?watch=true")
 ///     harness.frames(of: watch)
 final class APIHarness {
-  let store = StoreInMemory()
+  let store = InMemoryStore()
   private(set) var servers: [APIHarnessServer] = []
   private(set) var now = Instant(nanoseconds: 1_000_000_000)
-  /// 2024-01-02T03:04:05Z at the start.
+  /// The initial time, 2024-01-02T03:04:05Z.
   static let epoch: Int64 = 1_704_164_645_000
-  /// What service account tokens have been signed, by token.
+  /// The claims of the signed service account tokens, by token.
   var tokens: [String: Bytes] = [:]
-  /// The agents' answers by node, and the nodes that were asked last.
+  /// The usage that each node's agent reports, and the nodes that were queried last.
   var usage: [String: NodeUsage] = [:]
-  var askedAgents: [String] = []
-  /// Plays the servers that the API server calls.
-  var outside: (OutsideCall) -> OutsideCall.Outcome = { _ in .failed("connection refused") }
-  /// Plays the check of a foreign token by JWKs, and the server's files.
+  var queriedAgents: [String] = []
+  /// Simulates the external servers that the API server calls.
+  var externalServer: (OutboundCall) -> OutboundCall.Outcome = { _ in .failed("connection refused")
+  }
+  /// Simulates the verification of an OIDC token with JWKs, and the server's files.
   var check: (_ token: String, _ keys: [Bytes]) -> Bytes? = { _, _ in nil }
   var files: [String: Bytes] = [:]
   private var started: UInt64 = 0
 
-  /// Starts the first server and lets it fill its view.
+  /// Starts the first server and waits until its view is populated.
   init(settings: APISettings = APISettings()) {
     _ = startServer(settings: settings)
   }
@@ -41,7 +42,7 @@ final class APIHarness {
       instant: now, wall: WallTime(milliseconds: Self.epoch + now.nanoseconds / 1_000_000 - 1000))
   }
 
-  /// The first one that is alive.
+  /// The first running server.
   var server: APIHarnessServer {
     guard let server = servers.first(where: \.isAlive) else {
       preconditionFailure("no server is alive")
@@ -61,14 +62,14 @@ final class APIHarness {
     server.holds = { _ in isHeld }
     server.holdsDeliveries = holdsDeliveries
     servers.append(server)
-    settle()
+    runUntilIdle()
     return server
   }
 
   // MARK: - Requests
 
-  /// Sends to the first server and gives its whole answer; a request that has none is a failed
-  /// test.
+  /// Sends a request to the first server and returns its complete response. The test fails if there
+  /// is none.
   @discardableResult
   func send(
     _ method: String, _ target: String, user: ClientCertificate? = .administrator,
@@ -77,7 +78,7 @@ final class APIHarness {
     server.send(method, target, user: user, fields: fields, body: body)
   }
 
-  /// Sends to the first server; the answer may take time, or be a watch.
+  /// Starts a request on the first server. The response may arrive later, or be a watch.
   func begin(
     _ method: String, _ target: String, user: ClientCertificate? = .administrator,
     fields: HeaderFields = HeaderFields(), body: JSONValue? = nil
@@ -85,13 +86,13 @@ final class APIHarness {
     server.begin(method, target, user: user, fields: fields, body: body)
   }
 
-  /// What a watch of the first server has sent, oldest first.
+  /// Returns the frames that a watch on the first server has sent, oldest first.
   func frames(of id: RequestID) -> [JSONValue] { server.frames(of: id) }
 
   // MARK: - Time
 
-  /// Lets everything happen that happens at this time.
-  func settle() {
+  /// Runs until nothing is left to do at the current time.
+  func runUntilIdle() {
     var rounds = 0
     while true {
       for (stream, id, delivery) in store.deliveries(progressing: { stream in
@@ -100,28 +101,28 @@ final class APIHarness {
         servers.first { $0.stream == stream }?.deliver(id, delivery)
       }
       var isBusy = false
-      for server in servers where server.turn() { isBusy = true }
+      for server in servers where server.runStep() { isBusy = true }
       guard isBusy else { return }
       rounds += 1
       precondition(rounds < 100_000, "the servers never rest")
     }
   }
 
-  /// Time passes, from one thing due to the next.
-  func pass(_ duration: Duration) {
+  /// Advances the clock, stopping at each timer.
+  func advance(_ duration: Duration) {
     let end = now + duration
-    settle()
+    runUntilIdle()
     while now < end {
       let due = servers.filter(\.isAlive).compactMap(\.wakeAt).filter { $0 > now }.min() ?? end
       let next = min(due, end)
-      store.pass(next - now)
+      store.advance(next - now)
       now = next
-      settle()
+      runUntilIdle()
     }
   }
 }
 
-/// One API server: what its core asks is carried out, unless the test holds it.
+/// One simulated API server. It performs the core's effects unless the test holds them.
 final class APIHarnessServer {
   unowned let harness: APIHarness
   let stream: UInt64
@@ -129,24 +130,24 @@ final class APIHarnessServer {
   private(set) var isAlive = true
   private(set) var wakeAt: Instant?
   private(set) var watches: [StoreWatchID] = []
-  private(set) var notes: [Note] = []
+  private(set) var notes: [LogMessage] = []
   private(set) var auditEvents: [AuditEvent] = []
   private(set) var hasStopped = false
-  /// Answers and parts of answers, by request.
-  private(set) var answers: [RequestID: APIResponse] = [:]
+  /// The responses and response parts, by request.
+  private(set) var responses: [RequestID: APIResponse] = [:]
   private(set) var heads: [RequestID: APIResponse] = [:]
   private(set) var bodies: [RequestID: [Bytes]] = [:]
   private(set) var ended: Set<RequestID> = []
-  /// Of those, the ones that were cut off.
+  /// The responses that were aborted.
   private(set) var aborted: Set<RequestID> = []
   private(set) var forwarded: [RequestID: AgentRequest] = [:]
   private(set) var delegated: [RequestID: ExtensionCall] = [:]
   private(set) var pageRequests: [RequestID: DashboardRequest] = [:]
   private(set) var addedFields: [RequestID: HeaderFields] = [:]
   private(set) var proxied: [RequestID: ProxyRequest] = [:]
-  /// Calls that it has made of the store.
+  /// The store calls that the server has made.
   private(set) var calls: [StoreCall] = []
-  /// Deliveries of its watch wait while this is set.
+  /// While it is true, watch deliveries are held back.
   var holdsDeliveries = false {
     didSet {
       guard !holdsDeliveries else { return }
@@ -154,9 +155,9 @@ final class APIHarnessServer {
       heldDeliveries = []
     }
   }
-  /// Which calls are not sent now; `release` sends them.
+  /// Selects the calls to hold back. `release` sends them.
   var holds: (StoreCall) -> Bool = { _ in false }
-  /// Called before a call is carried out: somebody else may write first.
+  /// Runs before each store call, so that a test can write first.
   var beforeCall: (StoreCall) -> Void = { _ in }
   private var heldDeliveries: [APICore.Event] = []
   private var heldCalls: [(StoreCallID, StoreCall)] = []
@@ -178,14 +179,14 @@ final class APIHarnessServer {
     source: SourceLocation = #_sourceLocation
   ) -> APIResponse {
     let id = begin(method, target, user: user, fields: fields, body: body)
-    guard let answer = answers[id] ?? whole(id) else {
+    guard let response = responses[id] ?? completeResponse(id) else {
       Issue.record("\(method) \(target) has no answer", sourceLocation: source)
       return APIResponse(StatusCode(rawValue: 599))
     }
-    return answer
+    return response
   }
 
-  /// A body's content-type is JSON unless the fields say another.
+  /// Starts a request. The content type of a body is JSON unless `fields` sets it.
   func begin(
     _ method: String, _ target: String, user: ClientCertificate? = .administrator,
     fields: HeaderFields = HeaderFields(), body: JSONValue? = nil
@@ -204,24 +205,24 @@ final class APIHarnessServer {
     nextRequest += 1
     let id = RequestID(nextRequest)
     inbox.append(.request(id, request))
-    harness.settle()
+    harness.runUntilIdle()
     return id
   }
 
-  /// As by a client that takes the first bytes of the answer and no more.
+  /// Starts a request whose client stops reading after the first bytes of the response.
   func beginUnread(_ request: APIRequest) -> RequestID {
     nextRequest += 1
     let id = RequestID(nextRequest)
     inbox += [.request(id, request), .congested(id)]
-    harness.settle()
+    harness.runUntilIdle()
     return id
   }
 
-  /// The answer in parts that has ended, as one.
-  func whole(_ id: RequestID) -> APIResponse? {
-    guard ended.contains(id), var answer = heads[id] else { return nil }
-    answer.body = joined(id)
-    return answer
+  /// Returns a finished streamed response as one response.
+  func completeResponse(_ id: RequestID) -> APIResponse? {
+    guard ended.contains(id), var response = heads[id] else { return nil }
+    response.body = joined(id)
+    return response
   }
 
   func joined(_ id: RequestID) -> Bytes {
@@ -238,57 +239,57 @@ final class APIHarnessServer {
     }
   }
 
-  /// Forgets what a watch has sent so far.
+  /// Discards the frames that a watch has sent so far.
   func clear(_ id: RequestID) { bodies[id] = nil }
 
-  func tell(_ event: APICore.Event) {
+  func inject(_ event: APICore.Event) {
     inbox.append(event)
-    harness.settle()
+    harness.runUntilIdle()
   }
 
   // MARK: - Faults
 
-  /// As by SIGKILL: its store watches end, its clients' connections break.
+  /// Simulates SIGKILL: the server's store watches end and its client connections break.
   func kill() {
     isAlive = false
     harness.store.close(stream: stream)
   }
 
-  /// Its watch is resumed behind a compaction: what was held never comes.
+  /// Simulates a watch that resumes after a compaction: the held deliveries are lost.
   func loseHeldDeliveries(oldest: Int64) {
     heldDeliveries = []
     holdsDeliveries = false
     guard let watch = watches.last else { return }
     harness.store.cancelWatch(watch, stream: stream)
     inbox.append(.store(.delivered(watch, .compacted(oldest: oldest))))
-    harness.settle()
+    harness.runUntilIdle()
   }
 
-  /// The calls that were held are sent now.
+  /// Sends the held calls.
   func release() {
     let released = heldCalls
     heldCalls = []
-    for (id, call) in released { carryOut(id, call) }
-    harness.settle()
+    for (id, call) in released { execute(id, call) }
+    harness.runUntilIdle()
   }
 
-  enum Order { case before, behind }
+  enum Order { case before, after }
 
-  /// The held calls' answers and the held deliveries come in one step.
-  func answerHeldCalls(andDeliver order: Order) {
+  /// Delivers the responses to the held calls and the held deliveries in one step.
+  func completeHeldCalls(andDeliver order: Order) {
     if order == .before { holdsDeliveries = false }
-    let answered = heldCalls
+    let completed = heldCalls
     heldCalls = []
-    for (id, call) in answered { carryOut(id, call) }
-    if order == .behind { holdsDeliveries = false }
-    harness.settle()
+    for (id, call) in completed { execute(id, call) }
+    if order == .after { holdsDeliveries = false }
+    harness.runUntilIdle()
   }
 
-  /// The calls that were held end without anybody knowing how.
+  /// Ends the held calls with an unknown outcome.
   func loseHeldCalls() {
-    for (id, _) in heldCalls { inbox.append(.store(.answered(id, .unknown))) }
+    for (id, _) in heldCalls { inbox.append(.store(.completed(id, .unknown))) }
     heldCalls = []
-    harness.settle()
+    harness.runUntilIdle()
   }
 
   // MARK: - Running
@@ -300,8 +301,8 @@ final class APIHarnessServer {
     if holdsDeliveries { heldDeliveries.append(event) } else { inbox.append(event) }
   }
 
-  /// One step with all that came. False where there was nothing.
-  func turn() -> Bool {
+  /// Runs one step with all pending events. Returns false if there were none.
+  func runStep() -> Bool {
     guard isAlive else { return false }
     if let due = wakeAt, due <= harness.now {
       wakeAt = nil
@@ -309,9 +310,9 @@ final class APIHarnessServer {
     }
     guard !inbox.isEmpty else { return false }
     var effects: [APICore.Effect] = []
-    let taken = inbox
+    let events = inbox
     inbox = []
-    core.step(taken, at: harness.moment, into: &effects)
+    core.step(events, at: harness.moment, into: &effects)
     for effect in effects { perform(effect) }
     return true
   }
@@ -320,7 +321,7 @@ final class APIHarnessServer {
     switch effect {
     case .store(.call(let id, let call)):
       calls.append(call)
-      if holds(call) { heldCalls.append((id, call)) } else { carryOut(id, call) }
+      if holds(call) { heldCalls.append((id, call)) } else { execute(id, call) }
     case .store(.watch(let id, let request)):
       watches.append(id)
       harness.store.watch(id, request, stream: stream)
@@ -329,7 +330,7 @@ final class APIHarnessServer {
       harness.store.cancelWatch(id, stream: stream)
     case .store(.requestProgress): harness.store.requestProgress(stream: stream)
     case .respond(let id, let response):
-      precondition(answers.updateValue(response, forKey: id) == nil, "answered twice")
+      precondition(responses.updateValue(response, forKey: id) == nil, "answered twice")
     case .head(let id, let status, let fields):
       let head = APIResponse(status, fields)
       precondition(heads.updateValue(head, forKey: id) == nil, "two heads")
@@ -341,29 +342,30 @@ final class APIHarnessServer {
       precondition(heads[id] != nil && !ended.contains(id), "no answer is under way")
       ended.insert(id)
       aborted.insert(id)
-    case .ask(let id, let question): inbox.append(.answered(id, answer(question)))
+    case .callShell(let id, let request):
+      inbox.append(.shellResponded(id, handleShellRequest(request)))
     case .forward(let id, let request): forwarded[id] = request
     case .proxy(let id, let request): proxied[id] = request
     case .delegate(let id, let call): delegated[id] = call
     case .page(let id, let request): pageRequests[id] = request
     case .history: Issue.record("the harness has no history")
-    case .makeObjects(let page): inbox.append(.made(page.objects()))
+    case .decodeObjects(let page): inbox.append(.objectsDecoded(page.objects()))
     case .wake(let at): wakeAt = min(wakeAt ?? at, at)
-    case .note(let note): notes.append(note)
+    case .log(let note): notes.append(note)
     case .audit(let events): auditEvents += events
     case .handOver(let id, let fields): addedFields[id] = fields
     case .stopped: hasStopped = true
     }
   }
 
-  private func carryOut(_ id: StoreCallID, _ call: StoreCall) {
+  private func execute(_ id: StoreCallID, _ call: StoreCall) {
     beforeCall(call)
-    inbox.append(.store(.answered(id, harness.store.answer(call))))
+    inbox.append(.store(.completed(id, harness.store.execute(call))))
   }
 
-  /// Signs with a number instead of a key, and knows again what it signed.
-  private func answer(_ question: ShellRequest) -> ShellResponse {
-    switch question {
+  /// Simulates the shell. Tokens are numbered instead of signed, and are verified by lookup.
+  private func handleShellRequest(_ request: ShellRequest) -> ShellResponse {
+    switch request {
     case .verify(let token): return .verified(claims: harness.tokens[token])
     case .sign(let claims):
       let token = "header.claims.\(harness.tokens.count)"
@@ -371,27 +373,27 @@ final class APIHarnessServer {
       return .signed(token: token)
     case .check(let token, let keys): return .verified(claims: harness.check(token, keys))
     case .read(let file):
-      return harness.files[file].map { .called([.answered(APIResponse(.ok, body: $0))]) }
+      return harness.files[file].map { .called([.responded(APIResponse(.ok, body: $0))]) }
         ?? .failed("no such file")
     case .metrics: return .metrics("requests 1\n")
-    case .call(let calls): return .called(calls.map(harness.outside))
-    case .callExtensions(let calls): return .called(calls.map { harness.outside($0.call) })
+    case .call(let calls): return .called(calls.map(harness.externalServer))
+    case .callExtensions(let calls): return .called(calls.map { harness.externalServer($0.call) })
     case .callAgents(let calls): return .called(calls.map { _ in .failed("no agent runs") })
     case .usage(let agents):
-      harness.askedAgents = agents.map(\.node)
-      return .usage(harness.usage.filter { harness.askedAgents.contains($0.key) })
+      harness.queriedAgents = agents.map(\.node)
+      return .usage(harness.usage.filter { harness.queriedAgents.contains($0.key) })
     }
   }
 }
 
 extension ClientCertificate {
-  /// May do everything.
+  /// A user with all permissions.
   static let administrator = ClientCertificate(
     commonName: "admin", organizations: ["system:masters"])
 }
 
 extension APIResponse {
-  /// The body as JSON; an empty object where it is none.
+  /// The body as JSON. If it is invalid, the test fails and this is an empty object.
   var json: JSONValue {
     do throws(JSONError) { return try JSONValue(parsing: body) } catch {
       Issue.record("the body is no JSON: \(body)")

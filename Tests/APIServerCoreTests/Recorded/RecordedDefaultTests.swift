@@ -6,53 +6,54 @@ import Testing
 
 @testable import APIServerCore
 
-/// Every row of `defaults.md` by the whole server: what it adds, what it rewrites and what it
-/// drops; all else is kept, and nothing is added that no row of the kind tells of.
-@Suite struct `Each recorded default` {
+/// Replays every row of `defaults.md` against the complete server, and checks the added, rewritten
+/// and dropped fields. All other fields must be preserved, and no field may be added that no row of
+/// the kind lists.
+@Suite struct `Recorded defaults` {
   fileprivate struct Case: Sendable, CustomTestStringConvertible {
     let row: RecordedTable.Row
     let input: RecordedInput
     let changes: [RecordedChange]
-    var testDescription: String { row.idea }
+    var testDescription: String { row.title }
     var kind: String { input.send["body"]?["kind"]?.string ?? "" }
   }
 
   fileprivate static let cases: [Case] = {
     do {
       let inputs = try RecordedInput.read("defaults-inputs.json")
-      let byIdea = Dictionary(inputs.map { ($0.idea, $0) }) { first, _ in first }
+      let byIdea = Dictionary(inputs.map { ($0.title, $0) }) { first, _ in first }
       return try RecordedTable("defaults.md").rows.compactMap { row in
         let changes = try row.lines(0).filter { $0 != "(nothing)" }.map(RecordedChange.init)
-        return byIdea[row.idea].map { Case(row: row, input: $0, changes: changes) }
+        return byIdea[row.title].map { Case(row: row, input: $0, changes: changes) }
       }
     } catch {
       preconditionFailure("the recordings cannot be read: \(error)")
     }
   }()
 
-  /// What each row leaves out, see the head of `defaults.md`.
-  private static let everywhere = [
+  /// The fields that all rows omit. See the introduction of `defaults.md`.
+  private static let commonPaths = [
     "uid", "resourceVersion", "creationTimestamp", "managedFields", "namespace",
   ].map { RecordedPath("metadata.\($0)") }
 
-  /// Paths that some row of the kind has; what is said of a pod holds for a template's.
+  /// Returns the paths in any row of the kind. A pod's paths also apply to pod templates.
   private static func known(_ kind: String) -> [RecordedPath] {
     let own = cases.filter { $0.kind == kind }.flatMap(\.changes).map(\.path)
-    return everywhere + own + cases.filter { $0.kind == "Pod" }.flatMap(\.changes).map(\.path)
+    return commonPaths + own + cases.filter { $0.kind == "Pod" }.flatMap(\.changes).map(\.path)
   }
 
   @Test(arguments: cases)
-  fileprivate func `is ours`(row: Case) throws {
+  fileprivate func `the created object has the recorded defaults`(row: Case) throws {
     var cluster = RecordedCluster()
-    let answer = try cluster.answer(to: row.input)
-    #expect(answer.code == 201, "\(answer.body)")
-    let object = answer.json
+    let response = try cluster.response(to: row.input)
+    #expect(response.code == 201, "\(response.body)")
+    let object = response.json
     let sent = RecordedCluster.expanded(try #require(row.input.send["body"]))
     for change in row.changes { check(change, in: object, sent) }
     let changed = row.changes.map(\.path)
     for (path, value) in sent.leaves() where !changed.contains(where: path.isWithin) {
       let found = object.at(path)
-      // What was empty may have been filled; an empty list is not written (Go's omitempty).
+      // Empty values may have been filled in, and an empty list is omitted (Go's omitempty).
       #expect(
         found == value || value == [:] && found?.object != nil || value == [] && found == nil,
         "\(path) is kept")
@@ -66,13 +67,12 @@ import Testing
     }
     #expect(extra.map { $0.description } == [], "nobody recorded these")
 
-    // Defaults of defaults are none: the object as it came changes nothing.
+    // Defaulting is idempotent: writing the returned object again changes nothing.
     guard let meta = object["metadata"], meta["resourceVersion"] != nil else { return }
     let path = try #require(row.input.send["path"]?.string) + "/\(meta["name"]?.string ?? "")"
-    // The API server itself has said by now whether an APIService is available, and a
-    // definition established.
-    let hasNews = row.kind == "APIService" || path.contains("customresourcedefinitions")
-    let present = hasNews ? cluster.harness.send("GET", path).json : object
+    // By now the API server has set an APIService's availability, or established a CRD.
+    let hasUpdatedStatus = row.kind == "APIService" || path.contains("customresourcedefinitions")
+    let present = hasUpdatedStatus ? cluster.harness.send("GET", path).json : object
     let again = cluster.harness.send("PUT", path, body: present)
     let version = present["metadata"]?["resourceVersion"]
     #expect(again.code == 200 && again.json["metadata"]?["resourceVersion"] == version)
@@ -82,7 +82,7 @@ import Testing
     let found = object.at(change.path)
     switch change {
     case .dropped:
-      // Of a list, another element may stand in its place.
+      // In a list, another element may now be at this index.
       #expect(found == nil || found != sent.at(change.path), "\(change.path)")
     case .rewritten(_, let value): #expect(found == value, "\(change.path)")
     case .added(let path, .null) where path.parts.last == "creationTimestamp":
@@ -110,7 +110,7 @@ import Testing
 
 /// One line of a row of `defaults.md`.
 private enum RecordedChange: Sendable {
-  /// `path` = value; a value in angle brackets is made up by the server.
+  /// `path` = value. A value in angle brackets is generated by the server.
   case added(RecordedPath, JSONValue)
   /// `path`: old → new
   case rewritten(RecordedPath, JSONValue)
@@ -143,7 +143,7 @@ private enum RecordedChange: Sendable {
   }
 }
 
-/// `a.b[0].[c.d/e]`: names, places in lists, and keys of maps that hold dots.
+/// A path such as `a.b[0].[c.d/e]`, with field names, list indexes, and map keys that contain dots.
 struct RecordedPath: Sendable, CustomStringConvertible {
   let parts: [String]
 
@@ -172,8 +172,8 @@ struct RecordedPath: Sendable, CustomStringConvertible {
 
   func isWithin(_ other: RecordedPath) -> Bool { parts.starts(with: other.parts) }
 
-  /// Within the other one, whatever the places in lists are, and whether a container is an initial
-  /// one.
+  /// Whether the path is within `other`, ignoring list indexes and treating init containers as
+  /// containers.
   func isLike(_ other: RecordedPath) -> Bool {
     guard parts.count >= other.parts.count else { return false }
     return zip(parts, other.parts).allSatisfy {
@@ -182,10 +182,10 @@ struct RecordedPath: Sendable, CustomStringConvertible {
     }
   }
 
-  /// The part of a pod template, as a path of a pod.
+  /// The path relative to its pod template, if it is in one.
   var inTemplate: RecordedPath? {
-    for place in parts.indices.reversed() where parts[place] == "template" {
-      return RecordedPath(Array(parts[(place + 1)...]))
+    for position in parts.indices.reversed() where parts[position] == "template" {
+      return RecordedPath(Array(parts[(position + 1)...]))
     }
     return nil
   }
@@ -198,7 +198,7 @@ extension JSONValue {
     }
   }
 
-  /// Everything that holds nothing, with its path.
+  /// Returns all leaf values with their paths.
   fileprivate func leaves(
     under path: [String] = []
   ) -> [(path: RecordedPath, value: JSONValue)] {

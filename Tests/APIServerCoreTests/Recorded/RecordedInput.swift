@@ -6,13 +6,12 @@ import Testing
 
 @testable import APIServerCore
 
-/// What a row's server was sent: the requests that led there, and the one whose answer was written
-/// down.
+/// The requests of a recorded row: the setup requests, and the one whose response was recorded.
 struct RecordedInput: Sendable, CustomTestStringConvertible {
-  let idea: String
+  let title: String
   let json: JSONValue
 
-  var testDescription: String { idea }
+  var testDescription: String { title }
   var before: [JSONValue] { json["before"]?.array ?? [] }
   var send: JSONValue { json["send"] ?? [:] }
   var masks: [String] { (json["masks"]?.array ?? []).compactMap(\.string) }
@@ -20,16 +19,16 @@ struct RecordedInput: Sendable, CustomTestStringConvertible {
   static func read(_ name: String) throws -> [RecordedInput] {
     let json = try JSONValue(parsing: Bytes(Array(try RecordedTable.data(name))))
     return try (json["rows"]?.array ?? []).map {
-      RecordedInput(idea: try #require($0["idea"]?.string), json: $0)
+      RecordedInput(title: try #require($0["idea"]?.string), json: $0)
     }
   }
 }
 
-/// A cluster as the recordings found it: the namespace `v`, `vt` that is being deleted, one service
-/// account; no controllers run.
+/// A cluster in the state of the recordings: the namespace `v`, the terminating namespace `vt`, one
+/// service account, and no controllers.
 struct RecordedCluster {
   let harness: APIHarness
-  /// What the last list said of itself: `«revision»` and `«continue»` of the next requests.
+  /// The last list's metadata, which replaces `«revision»` and `«continue»` in later requests.
   private var revision = ""
   private var token = ""
 
@@ -52,25 +51,25 @@ struct RecordedCluster {
     #expect(harness.send("DELETE", "/api/v1/namespaces/vt").code == 200)
   }
 
-  /// Sends what led to the row, which must be accepted, and then the row's request.
-  mutating func answer(to input: RecordedInput) throws -> APIResponse {
+  /// Sends the setup requests, which must succeed, and then the row's request.
+  mutating func response(to input: RecordedInput) throws -> APIResponse {
     for step in input.before {
-      let answer = try perform(step)
-      try #require((200...299).contains(answer.code), "before \(input.idea): \(answer.body)")
-      note(answer, of: step)
+      let response = try perform(step)
+      try #require((200...299).contains(response.code), "before \(input.title): \(response.body)")
+      recordListMetadata(response, of: step)
     }
     return try perform(input.send)
   }
 
-  /// What a watch told at once.
+  /// Returns the status and the initial frames of the row's watch.
   mutating func frames(of input: RecordedInput) throws -> (head: Int, frames: [JSONValue]) {
-    for step in input.before { note(try perform(step), of: step) }
+    for step in input.before { recordListMetadata(try perform(step), of: step) }
     let id = harness.server.begin(try request(input.send))
     return (harness.server.heads[id]?.code ?? 0, harness.server.frames(of: id))
   }
 
-  private mutating func note(_ answer: APIResponse, of step: JSONValue) {
-    guard step["method"] == "GET", let meta = answer.json["metadata"] else { return }
+  private mutating func recordListMetadata(_ response: APIResponse, of step: JSONValue) {
+    guard step["method"] == "GET", let meta = response.json["metadata"] else { return }
     revision = meta["resourceVersion"]?.string ?? revision
     token = meta["continue"]?.string ?? token
   }
@@ -87,9 +86,9 @@ struct RecordedCluster {
     default: break
     }
     let id = harness.server.begin(try request(step))
-    // A list of a revision to come waits.
-    if harness.server.answers[id] == nil { harness.pass(.seconds(5)) }
-    return try #require(harness.server.answers[id] ?? harness.server.whole(id))
+    // A list at a future revision waits.
+    if harness.server.responses[id] == nil { harness.advance(.seconds(5)) }
+    return try #require(harness.server.responses[id] ?? harness.server.completeResponse(id))
   }
 
   // MARK: - Requests
@@ -119,8 +118,8 @@ struct RecordedCluster {
     if let text = step["text"]?.string { return Bytes(text) }
     if let digits = step["hex"]?.string {
       return Bytes(
-        try stride(from: 0, to: digits.count, by: 2).map { place in
-          try #require(UInt8(digits.dropFirst(place).prefix(2), radix: 16))
+        try stride(from: 0, to: digits.count, by: 2).map { position in
+          try #require(UInt8(digits.dropFirst(position).prefix(2), radix: 16))
         })
     }
     let current = step["of"]?.string ?? target
@@ -140,7 +139,8 @@ struct RecordedCluster {
     return Bytes(body.text())
   }
 
-  /// `a×64` is 64 letters a; `{"«times»": 9, "of": x}` is nine elements x.
+  /// Expands the shorthand: `a×64` is 64 letters a, and `{"«times»": 9, "of": x}` is nine elements
+  /// x.
   static func expanded(_ value: JSONValue) -> JSONValue {
     switch value {
     case .null, .bool, .number: return value
@@ -165,8 +165,10 @@ extension JSONValue {
   fileprivate func edited(_ path: ArraySlice<String>, _ value: JSONValue?) -> JSONValue {
     guard let name = path.first else { return value ?? .null }
     let rest = path.dropFirst()
-    if case .array(var elements) = self, let place = Int(name), elements.indices.contains(place) {
-      elements[place] = elements[place].edited(rest, value)
+    if case .array(var elements) = self, let position = Int(name),
+      elements.indices.contains(position)
+    {
+      elements[position] = elements[position].edited(rest, value)
       return .array(elements)
     }
     var object = self.object ?? JSONObject()

@@ -14,32 +14,34 @@ private func later(_ seconds: Int64) -> WallTime {
       version: "0.1.6", created: created, cluster: "a", host: "c1", directory: "/d", revision: 7),
     now: later(60))
 
-  @Test mutating func `unsafe restores are refused`() throws {
+  @Test mutating func `unsafe restores are rejected`() throws {
     let safe = observed
-    observed.presentCluster = "b"
-    #expect(throws: RestoreRefusal.otherCluster) { try RestorePlan.steps(for: observed) }
+    observed.existingCluster = "b"
+    #expect(throws: RestoreRejection.otherCluster) { try RestorePlan.steps(for: observed) }
     observed = safe
     observed.now = later(-301)
-    #expect(throws: RestoreRefusal.clockIsBehind(created: created)) {
+    #expect(throws: RestoreRejection.clockIsBehind(created: created)) {
       try RestorePlan.steps(for: observed)
     }
     observed = safe
     (observed.requiredBytes, observed.availableBytes) = (2, 1)
-    #expect(throws: RestoreRefusal.diskIsFull(requiredBytes: 2, available: 1)) {
+    #expect(throws: RestoreRejection.diskIsFull(requiredBytes: 2, available: 1)) {
       try RestorePlan.steps(for: observed)
     }
     observed = safe
     (observed.mayLoseEncryption, observed.isForced) = (true, true)
-    #expect(throws: RestoreRefusal.encryptionIsUnknown) { try RestorePlan.steps(for: observed) }
+    #expect(throws: RestoreRejection.encryptionIsUnknown) { try RestorePlan.steps(for: observed) }
     observed = safe
     observed.respondingHosts = ["c2"]
-    #expect(throws: RestoreRefusal.serversRespond(["c2"])) { try RestorePlan.steps(for: observed) }
+    #expect(throws: RestoreRejection.oldServersRunning(["c2"])) {
+      try RestorePlan.steps(for: observed)
+    }
     observed.isForced = true
     #expect(try RestorePlan.steps(for: observed).first == .prepareStore)
   }
 
   @Test mutating func `a running cluster stops only after confirmation and preparation`() throws {
-    observed.presentCluster = "a"
+    observed.existingCluster = "a"
     #expect(
       try RestorePlan.steps(for: observed).starts(with: [.confirm, .prepareStore, .stopCluster]))
   }
@@ -47,11 +49,11 @@ private func later(_ seconds: Int64) -> WallTime {
   @Test(arguments: [false, true], 0..<11)
   mutating func `an interrupted restore is finished by the next one`(isNew: Bool, count: Int) throws
   {
-    (observed.presentCluster, observed.isMultiHost) = (isNew ? nil : "a", true)
+    (observed.existingCluster, observed.isMultiHost) = (isNew ? nil : "a", true)
     let done = try RestorePlan.steps(for: observed).dropLast().prefix(count)
     for step in done {
       if case .writeJournal(let journal) = step { observed.journal = journal }
-      if step == .installFiles { observed.presentCluster = "a" }
+      if step == .installFiles { observed.existingCluster = "a" }
     }
     let next = try RestorePlan.steps(for: observed)
     #expect(observed.isNewHost == isNew)
@@ -62,7 +64,7 @@ private func later(_ seconds: Int64) -> WallTime {
   }
 
   @Test(arguments: 0..<50 as Range<UInt64>)
-  func `revisions rise across restores on hosts that know nothing of each other`(seed: UInt64) {
+  func `revisions increase across restores on independent hosts`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var (revision, seconds): (Int64, Int64) = (5, 0)
     var backups: [(revision: Int64, created: WallTime)] = []
@@ -80,7 +82,7 @@ private func later(_ seconds: Int64) -> WallTime {
     }
   }
 
-  @Test func `the revision passes that of a store which is ahead of the clock`() {
+  @Test func `the new revision exceeds that of a store which is ahead of the clock`() {
     let increase = RestoreRevision.increase(
       snapshot: 7, created: created, current: 1 << 49, now: later(1))
     #expect(7 + increase > 1 << 49)
@@ -110,21 +112,21 @@ private func later(_ seconds: Int64) -> WallTime {
 
   @Test func `a new host replaces all servers and gets an unused pod range`() throws {
     let hosts = try RestoredHosts(new: Self.host("x", 1, .all), history: history, podRange: range)
-    #expect(hosts.own.podRangeIndex == 255)
+    #expect(hosts.localHost.podRangeIndex == 255)
     #expect(hosts.history.removed == ["c1", "c2", "api"])
-    #expect(hosts.records(replacing: stored) == [hosts.own])
+    #expect(hosts.records(replacing: stored) == [hosts.localHost])
   }
 
   @Test func `a new host with an old name takes over its pod range and Node`() throws {
-    let applicant = Self.host("c2", 9, .all, uid: "new")
-    let hosts = try RestoredHosts(new: applicant, history: history, podRange: range)
-    #expect(hosts.own.podRangeIndex == 1)
+    let newHost = Self.host("c2", 9, .all, uid: "new")
+    let hosts = try RestoredHosts(new: newHost, history: history, podRange: range)
+    #expect(hosts.localHost.podRangeIndex == 1)
     #expect(hosts.history.removed == ["c1", "c2", "api"] && hosts.history.hasHost(named: "c2"))
   }
 
   @Test(arguments: [("n1", 9), ("x", 4)])
   func `a new host cannot displace a node by accident`(name: String, number: Int) {
-    #expect(throws: RestoreRefusal.conflict(stored["n1"]!)) {
+    #expect(throws: RestoreRejection.conflict(stored["n1"]!)) {
       try RestoredHosts(
         new: Self.host(name, number, .all, uid: "new"), history: history, podRange: range)
     }

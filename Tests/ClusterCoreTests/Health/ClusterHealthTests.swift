@@ -10,8 +10,8 @@ private func time(days: Int64) -> WallTime {
 }
 
 /// A healthy cluster: the control plane hosts c1, c2, ..., and the worker node n1.
-func healthy(controlHosts: Int = 3) -> ClusterSnapshot {
-  var snapshot = ClusterSnapshot(hosts: [])
+func healthy(controlHosts: Int = 3) -> HealthSnapshot {
+  var snapshot = HealthSnapshot(hosts: [])
   for name in (1...controlHosts).map({ "c\($0)" }) + ["n1"] {
     var report = HostHealth(version: "1.4.0", time: now, directory: "/d")
     report.uptimeSeconds = 100_000
@@ -20,7 +20,8 @@ func healthy(controlHosts: Int = 3) -> ClusterSnapshot {
     report.disks = [.init(path: "/d", totalBytes: 100 << 30, availableBytes: 2 << 30)]
     report.certificates = [
       .init(
-        name: "a", isCA: false, lifetime: Lifetime(start: time(days: -250), end: time(days: 115)))
+        name: "a", isCA: false,
+        lifetime: CertificateLifetime(start: time(days: -250), end: time(days: 115)))
     ]
     report.nodes = [NodeHealth(name: name, hasHeartbeat: true)]
     if name != "n1" {
@@ -41,7 +42,7 @@ func healthy(controlHosts: Int = 3) -> ClusterSnapshot {
   return snapshot
 }
 
-extension ClusterSnapshot {
+extension HealthSnapshot {
   var ids: [String] { ClusterHealth(self).findings.map(\.id.rawValue) }
 
   mutating func edit(_ index: Int, _ change: (inout HostHealth) -> Void) {
@@ -76,7 +77,9 @@ extension ClusterSnapshot {
     #expect(health.allFindings.dropFirst().map(\.id) == [.memberDown, .nodeNotReady])
   }
 
-  @Test mutating func `the causes of a lost quorum precede it, and an unrelated fault follows`() {
+  @Test
+  mutating func `the causes of a lost quorum are listed before it, and unrelated faults after it`()
+  {
     snapshot.powerOff(1)
     snapshot.powerOff(2)
     snapshot.members[0].servesReads = false
@@ -87,7 +90,7 @@ extension ClusterSnapshot {
   }
 
   @Test(arguments: [true, false])
-  mutating func `a hung disk is named instead of the network`(servesReads: Bool) {
+  mutating func `a hung disk is reported instead of the network`(servesReads: Bool) {
     snapshot.members[1].errors = ["etcdserver: this member's disk is not responding"]
     snapshot.members[1].servesReads = servesReads
     #expect(snapshot.ids == ["MemberDown"])
@@ -95,7 +98,7 @@ extension ClusterSnapshot {
   }
 
   @Test mutating func `a sidecar whose keys could not be read is not healthy`() {
-    var sidecar = ClusterSnapshot.Sidecar("s", command: "scheduler", finding: .schedulerDown)
+    var sidecar = HealthSnapshot.Sidecar("s", command: "scheduler", finding: .schedulerDown)
     sidecar.state = .unknown
     snapshot.failedSidecars = [sidecar]
     #expect(snapshot.ids == ["SchedulerDown"] && ClusterHealth(snapshot).needsAction)
@@ -108,7 +111,7 @@ extension ClusterSnapshot {
     #expect(ClusterHealth(snapshot).store.failureTolerance == 1)
   }
 
-  @Test mutating func `a host of an older release is not checked, and not at fault`() {
+  @Test mutating func `a host of an older release is not checked, and is not reported as faulty`() {
     snapshot.hosts[1].response = .unsupported
     snapshot.hosts[3].response = .refused
     snapshot.hosts[3].nodes[0].version = "1.3.9"
@@ -125,7 +128,8 @@ extension ClusterSnapshot {
     #expect(snapshot.ids == [isFault ? "VersionSkew" : "VersionsDiffer"])
   }
 
-  @Test mutating func `a closed health port is no fault, unless the kubelet port is closed too`() {
+  @Test mutating func `a closed health port is not a fault, unless the kubelet port is closed too`()
+  {
     snapshot.hosts[3].response = .unreachable("timed out")
     #expect(snapshot.ids == ["NotChecked"])
     snapshot.hosts[3].isKubeletPortUnreachable = true
@@ -138,7 +142,7 @@ extension ClusterSnapshot {
     #expect(findings.map(\.message) == ["the clock of c1 is 10m ahead of the other hosts"])
   }
 
-  @Test mutating func `a slow response is no clock skew`() {
+  @Test mutating func `a slow response is not reported as clock skew`() {
     snapshot.hosts[1].measureClock(sent: time(days: -1), received: time(days: 1))
     #expect(snapshot.ids == [])
   }
@@ -184,7 +188,7 @@ extension ClusterSnapshot {
     #expect(snapshot.ids == [])
   }
 
-  @Test mutating func `the fix for a lost host can be run on the hosts that are left`() {
+  @Test mutating func `the fix for a lost host can be run on the remaining hosts`() {
     snapshot.powerOff(0)
     snapshot.hosts.swapAt(0, 3)
     #expect(ClusterHealth(snapshot).findings[0].fix.hasSuffix("'keelson hosts remove c1' on c2"))
@@ -213,7 +217,7 @@ extension ClusterSnapshot {
   }
 
   @Test func `a certificate is expiring in the last sixth of its lifetime`() {
-    let lifetime = Lifetime(start: now, end: time(days: 60))
+    let lifetime = CertificateLifetime(start: now, end: time(days: 60))
     let states = [-1, 49, 50, 60].map { lifetime.state(at: time(days: $0)) }
     #expect(states == [.notYetValid, .valid, .expiring, .expired])
   }

@@ -14,7 +14,7 @@ import Registry
 /// core undo some of the changes, with failed requests and interruptions.
 final class UndoSimulation {
   private(set) var violations: [String] = []
-  /// How each undo ended.
+  /// The outcome of each undo.
   private(set) var outcomes: [String] = []
   /// The writes of API clients and the results of the undos, to explain a violation.
   private(set) var trace: [String] = []
@@ -40,7 +40,7 @@ final class UndoSimulation {
     for round in 0..<3 where violations.isEmpty {
       for _ in 0..<(round == 0 ? 10 : 3) {
         _ = cluster.change(as: "bob", deletionsInTen: 0)
-        cluster.settle()
+        cluster.runUntilStable()
       }
       try changeAndUndo()
     }
@@ -56,14 +56,14 @@ final class UndoSimulation {
         queries.append("resource=\(key.kind.qualifiedPlural)&namespace=shop&name=\(key.name)")
         queries.append("revision=\(start + 1)")
       }
-      if cluster.random.below(3) == 0 { cluster.step() } else { cluster.settle() }
+      if cluster.random.below(3) == 0 { cluster.step() } else { cluster.runUntilStable() }
     }
     var withoutUndo = cluster
     withoutUndo.copy.onCommit = nil
-    withoutUndo.settle()
+    withoutUndo.runUntilStable()
     let outcome = try undo(cluster.pick(queries), mayBeInterrupted: true)
     outcomes.append(outcome)
-    cluster.settle()
+    cluster.runUntilStable()
     for volume in cluster.erased.intersection(cluster.used).subtracting(withoutUndo.erased)
     where withoutUndo.contents[volume] != nil {
       violations.append("the undo erased \(volume)")
@@ -88,14 +88,14 @@ final class UndoSimulation {
       cluster.step()
       switch run.handle(event, now: now) {
       case .write(let step, let agent):
-        // The user has seen the first run's problems, so only a run without any is repeated.
+        // The user has seen the first run's problems, so only a run without problems is repeated.
         if mayBeInterrupted, approved.problems.isEmpty, cluster.random.below(15) == 0 {
           return try undo(query, mayBeInterrupted: false)
         }
         event = send(step, as: agent)
       case .requestPlan(let delay, _):
         now = now + delay
-        if delay > .milliseconds(200) { cluster.settle() }
+        if delay > .milliseconds(200) { cluster.runUntilStable() }
         event = .planned(try plan(next))
       case .finish(let failures):
         trace += failures.map { "not undone: " + $0 }
@@ -105,7 +105,7 @@ final class UndoSimulation {
   }
 
   private func plan(_ query: String) throws -> UndoPlan {
-    let request = APIServerCore.RequestTarget("\(HistoryRequest.root)/undo?\(query)").flatMap {
+    let request = APIServerCore.APIRequestTarget("\(HistoryRequest.root)/undo?\(query)").flatMap {
       HistoryRequest($0, user: "admin", view: cluster.view, revision: cluster.copy.revision) { _ in
         true
       }

@@ -14,7 +14,7 @@ import Testing
       for outcome in run.outcomes { outcomes[outcome, default: 0] += 1 }
     }
     print("\(count) histories: \(outcomes.sorted(by: <))")
-    // An undo that refused everything would break neither rule.
+    // An undo that rejected everything would also pass the checks above.
     #expect(outcomes["success"] ?? 0 > count)
     #expect(outcomes["conflict"] != nil && outcomes["failure"] != nil)
   }
@@ -24,7 +24,9 @@ import Testing
   }
 
   @Test(arguments: ["erased", "fewer ready pods"])
-  func `breaks a rule if it ignores conflicts or readiness`(violation: String) throws {
+  func `the simulation finds a violation if the undo ignores conflicts or readiness`(
+    violation: String
+  ) throws {
     var options = UndoRun.Options()
     if violation == "erased" { options.isForced = true } else { options.waitsUntilReady = false }
     let isFound = try (1...200).contains { seed in

@@ -8,9 +8,9 @@ import Testing
 
 @Suite struct PipelineControllerTests {
   @Test(arguments: UInt64(1)...20)
-  func `each commit is released once and in order, wherever the controller dies`(seed: UInt64) {
-    var world = PipelineWorld()
-    world.kills = PRNG(seed: seed)
+  func `each commit is released once and in order, even if the controller is killed`(seed: UInt64) {
+    var world = PipelineFixture()
+    world.crashRandom = PRNG(seed: seed)
     world.push("c1")
     world.push("c2")
     #expect(world.phases == [.running, .pending])
@@ -24,11 +24,11 @@ import Testing
     #expect(world.history.count { $0.method == "PATCH" } == 2)
   }
 
-  @Test func `a failed test delivers nothing, and tells whose change it was`() {
-    var world = PipelineWorld()
+  @Test func `a failed test stops the release, and the report names the commit's author`() {
+    var world = PipelineFixture()
     world.push("c1")
     world.build("web-1")
-    world.end("web-1-test", code: 3, results: ["test": "line 7\n"])
+    world.finishJobs("web-1-test", code: 3, results: ["test": "line 7\n"])
     #expect(
       world.releases[0].report == """
         web-1: test-unit failed: container test exited with code 3
@@ -39,8 +39,8 @@ import Testing
     #expect(steps == ["build", "notify", "test", "watch"])
   }
 
-  @Test func `a canary that was taken back is not started again`() {
-    var world = PipelineWorld(["deploy": ["kind": "Rollout"]])
+  @Test func `a canary that was rolled back is not started again`() {
+    var world = PipelineFixture(["deploy": ["kind": "Rollout"]])
     world.push("c1")
     world.deliver("web-1")
     world.setImage("old", status: ["phase": "Progressing", "failure": "too many errors"])
@@ -49,8 +49,8 @@ import Testing
     #expect(world.image == "old")
   }
 
-  @Test func `a Deployment that a Rollout owns is left alone`() {
-    var world = PipelineWorld()
+  @Test func `a Deployment that a Rollout owns is not modified`() {
+    var world = PipelineFixture()
     world.change(.deployments, "web", ["metadata": ["ownerReferences": [["kind": "Rollout"]]]])
     world.push("c1")
     world.deliver("web-1")
@@ -58,8 +58,8 @@ import Testing
     #expect(world.image == "old")
   }
 
-  @Test func `a mended version overtakes a rollout that is stuck`() {
-    var world = PipelineWorld()
+  @Test func `a newer release supersedes a rollout that is stuck`() {
+    var world = PipelineFixture()
     for number in 1...2 {
       world.push("c\(number)")
       world.deliver("web-\(number)")
@@ -68,8 +68,8 @@ import Testing
     #expect(world.image == "image-of-web-2")
   }
 
-  @Test func `a late approval does not bring an older version back`() {
-    var world = PipelineWorld(["deploy": ["approval": "Manual"]])
+  @Test func `a late approval does not redeploy an older version`() {
+    var world = PipelineFixture(["deploy": ["approval": "Manual"]])
     for number in 1...2 {
       world.push("c\(number)")
       world.deliver("web-\(number)")
@@ -81,21 +81,21 @@ import Testing
     #expect(world.image == "image-of-web-2")
   }
 
-  @Test func `old releases go, but for the last success`() {
-    var world = PipelineWorld(["historyLimit": 2, "deploy": .null, "notify": .null])
+  @Test func `old releases are deleted, except the last successful one`() {
+    var world = PipelineFixture(["historyLimit": 2, "deploy": .null, "notify": .null])
     world.push("c1")
     world.deliver("web-1")
     for number in 2...5 {
       world.push("c\(number)")
-      world.end("web-\(number)-build", code: 1)
+      world.finishJobs("web-\(number)-build", code: 1)
     }
     #expect(world.releases.map(\.name) == ["web-1", "web-4", "web-5"])
   }
 
-  @Test func `a repository that comes back unchanged starts no release`() {
-    var world = PipelineWorld()
+  @Test func `a repository that becomes reachable again without changes starts no release`() {
+    var world = PipelineFixture()
     world.push("c1")
-    for _ in 1...3 { world.end("web-watch", code: 1, results: ["watch": "no route"]) }
+    for _ in 1...3 { world.finishJobs("web-watch", code: 1, results: ["watch": "no route"]) }
     #expect(world.history.count { $0.body["reason"] == "WatchFailed" } == 1)
     world.push("c1")
     #expect(world.releases.count == 1)

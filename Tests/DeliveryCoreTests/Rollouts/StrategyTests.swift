@@ -8,8 +8,8 @@ import Testing
 let errorGate =
   "{name: errors, successCondition: result < 0.05, provider: {prometheus: {query: q}}}"
 
-@Suite struct `A strategy` {
-  @Test func `reads steps as Argo Rollouts spells them, and ends at 100`() throws {
+@Suite struct `A rollout strategy` {
+  @Test func `parses steps in the Argo Rollouts format, and ends at weight 100`() throws {
     let strategy = try Strategy(
       """
       canary:
@@ -38,15 +38,15 @@ let errorGate =
     ("canary: {analysis: {}}", ".canary.analysis.metrics"),
     ("blueGreen: {autoPromotionEnabled: 'false'}", ".blueGreen.autoPromotionEnabled"),
   ])
-  func `names the field that has a mistake`(text: String, path: String) {
+  func `reports the path of an invalid field`(text: String, path: String) {
     #expect(#expect(throws: JSONFieldError.self) { try Strategy(text) }?.path == "strategy" + path)
   }
 
-  @Test func `is refused or whole, whatever bytes are changed`() {
+  @Test func `is either rejected or complete after random byte changes`() {
     var random = PRNG(seed: 1)
-    let sound = Array("canary: {steps: [{setWeight: 5}], analysis: {metrics: [\(errorGate)]}}".utf8)
+    let valid = Array("canary: {steps: [{setWeight: 5}], analysis: {metrics: [\(errorGate)]}}".utf8)
     for _ in 0..<3000 {
-      var bytes = sound
+      var bytes = valid
       bytes[random.below(bytes.count)] = UInt8(random.below(128))
       guard let strategy = try? Strategy(String(decoding: bytes, as: UTF8.self)) else { continue }
       #expect(strategy.steps.last == .weight(100))
@@ -58,14 +58,14 @@ let errorGate =
     ("result < 0.05", ["0.01", "0.05"], false), ("result < 0.05", [], false),
     ("result != 1", ["NaN"], false), ("result < 0.05", ["+Inf"], false),
   ])
-  func `passes a gate only on numbers within its bound`(
+  func `passes a success condition only if all values are numbers within its bound`(
     text: String, values: [String], passes: Bool
   ) throws {
     let condition = try SuccessCondition(JSONField(.string(text), path: ""))
     let result = JSONValue.array(values.map { ["value": [1, .string($0)]] })
-    let answer: JSONValue = ["data": ["resultType": "vector", "result": result]]
-    let measurement = condition.judge(.success(Bytes(answer.text())))
+    let response: JSONValue = ["data": ["resultType": "vector", "result": result]]
+    let measurement = condition.evaluate(.success(Bytes(response.text())))
     #expect((measurement == .good(values.first ?? "")) == passes)
-    #expect(condition.judge(.failure(APIFailure("no"))) == .bad("the metrics query failed: no"))
+    #expect(condition.evaluate(.failure(APIFailure("no"))) == .bad("the metrics query failed: no"))
   }
 }

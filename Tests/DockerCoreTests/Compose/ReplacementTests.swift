@@ -4,16 +4,17 @@ import JSON
 import KubeClientCore
 import Testing
 
-private func inventory(_ objects: [JSONValue]) -> Inventory {
-  var inventory = Inventory(project: "shop")
+private func inventory(_ objects: [JSONValue]) -> ProjectInventory {
+  var inventory = ProjectInventory(project: "shop")
   for collection in inventory.collections {
-    inventory.take(objects.filter { $0["kind"]?.string == collection.kind }, of: collection)
+    inventory.add(objects.filter { $0["kind"]?.string == collection.kind }, of: collection)
   }
   return inventory
 }
 
 private func project(restart: String) throws -> (Translation, workload: JSONValue) {
-  var translation = Translation(try Folder(web: "restart: \(restart)", "scale: 2").project())
+  var translation = Translation(
+    try ProjectFixture(web: "restart: \(restart)", "scale: 2").project())
   translation.node = HostNode([
     "metadata": ["name": "n1"], "status": ["nodeInfo": ["kubeletVersion": "v1.36.2-0.1.13"]],
   ])
@@ -27,18 +28,20 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
   }
 
   @Test(arguments: ["'no'", "always"])
-  func `leaves a stopped service that has its files`(restart: String) throws {
+  func `an interrupted replacement leaves a stopped service that keeps its files`(restart: String)
+    throws
+  {
     let (translation, workload) = try project(restart: restart)
     let after = inventory([try placeholder(of: workload)])
     let found = try #require(after.workloads.first)
     #expect(found.isStopped && found.replicas == 2)
     #expect(found.filesName(keptFor: translation.project.services[0], in: translation) == "files-1")
     #expect(after.stale(for: translation, recreating: false) == [found.address])
-    #expect(found.starting.method == "POST")
-    #expect(found.starting.body == workload)
+    #expect(found.startWrite.method == "POST")
+    #expect(found.startWrite.body == workload)
   }
 
-  @Test func `is over once a workload of any kind exists`() throws {
+  @Test func `the saved copy is ignored once a workload of any kind exists`() throws {
     let pod = try placeholder(of: project(restart: "'no'").workload)
     let workloads = inventory([pod, try project(restart: "always").workload]).workloads
     #expect(workloads.map(\.address.kind) == ["Deployment"])
@@ -50,7 +53,7 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
       ["kind": "Secret", "apiVersion": "v1"], ["metadata": ["namespace": "kube-system"]],
       ["metadata": ["name": "other"]],
     ] as [JSONValue])
-  func `is not assumed for the copy of another object`(change: JSONValue) throws {
+  func `a saved copy of another object is ignored`(change: JSONValue) throws {
     let pod = try placeholder(of: project(restart: "'no'").workload)
     let key = "compose.keelson.dev/saved-workload"
     let copy = try JSONValue(parsing: Bytes(#require(pod.annotation(key)))).merging(change)
@@ -68,7 +71,7 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
       .merging(["status": ["conditions": [["type": condition, "status": "True"]]]])
     let pods = exits.enumerated().map { index, code in
       let state: JSONValue =
-        code.map { ["terminated": ["exitCode": .whole($0)]] } ?? ["running": [:]]
+        code.map { ["terminated": ["exitCode": .integer($0)]] } ?? ["running": [:]]
       let phase: JSONValue = code.map { $0 == 0 ? "Succeeded" : "Failed" } ?? "Running"
       return job.at("spec", "template").merging([
         "kind": "Pod", "metadata": ["name": .string("web-\(index)"), "ownerReferences": [[:]]],
@@ -78,7 +81,7 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
     return try #require(inventory([job] + pods).workloads.first)
   }
 
-  @Test func `is active until its controller has no more pods to create`() throws {
+  @Test func `a Job is active until its controller has no more pods to create`() throws {
     for job in [try workload(exits: []), try workload(restart: "on-failure:2", exits: [0, 1])] {
       #expect(job.isActive && job.isStuck)
     }
@@ -88,7 +91,7 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
     #expect(try !workload(exits: [0, nil]).isStuck)
   }
 
-  @Test func `has an exited replica only if no pod has replaced it`() throws {
+  @Test func `a Job has an exited replica only if no pod has replaced it`() throws {
     #expect(try workload(exits: [1, nil]).hasExitedReplica)
     #expect(try !workload(restart: "on-failure:2", exits: [1, nil, nil]).hasExitedReplica)
     #expect(try !workload(exits: [0, 0]).hasExitedReplica)

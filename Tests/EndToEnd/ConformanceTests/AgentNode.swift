@@ -4,10 +4,10 @@ import Linux
 import NodeAgent
 import NodeAgentCore
 
-/// One node with its agent against a store of one member, and what tests ask of it.
+/// One node agent that runs against a one-member store, with the operations that tests need.
 actor AgentNode {
   nonisolated let name: String
-  nonisolated let scratch: ScratchFolder
+  nonisolated let scratch: ScratchDirectory
   private let cluster: StoreCluster
   private let etcdctl: Program
   private let keelson: Program
@@ -18,11 +18,11 @@ actor AgentNode {
     self.name = name
     self.cluster = cluster
     self.keelson = try keelson ?? Program.keelson.get()
-    scratch = try ScratchFolder()
+    scratch = try ScratchDirectory()
     etcdctl = try cluster.etcdctl()
   }
 
-  /// Runs `body` with a store and a node's agent; ends all processes whatever happens.
+  /// Runs `body` with a store and a node agent, and always stops all processes afterwards.
   static func serving<Result: Sendable>(
     _ name: String = "n1", flags: [String] = [], keelson: Program? = nil,
     _ body: (AgentNode, StoreCluster) async throws -> Result
@@ -32,17 +32,17 @@ actor AgentNode {
       do {
         try await node.startAgent()
         let result = try await body(node, cluster)
-        try await node.end()
+        try await node.shutDown()
         return result
       } catch {
-        try await node.end()
+        try await node.shutDown()
         throw error
       }
     }
   }
 
-  /// The program in a user namespace of its own, which has no inotify `instances` or `watches`:
-  /// nobody else loses any.
+  /// Returns the program wrapped in its own user namespace, in which the inotify limit `instances`
+  /// or `watches` is 0. Other processes are unaffected.
   static func keelson(withoutInotify limit: String) throws -> Program {
     let script = "echo 0 > /proc/sys/user/max_inotify_\(limit) && exec \"$0\" \"$@\""
     return try Program.locate("unshare", package: "util-linux").get().with([
@@ -50,7 +50,7 @@ actor AgentNode {
     ])
   }
 
-  // MARK: - The agent
+  // MARK: - Agent
 
   func startAgent() throws {
     agents += 1
@@ -71,7 +71,7 @@ actor AgentNode {
     guard let agent else { return nil }
     try agent.signal(signal)
     self.agent = nil
-    return try await agent.end(within: .seconds(10))
+    return try await agent.waitForExit(within: .seconds(10))
   }
 
   func agentLog() -> String {
@@ -86,8 +86,8 @@ actor AgentNode {
 
   // MARK: - Pods
 
-  /// A desired pod of one container; every start leaves its pid in a file.
-  func want(
+  /// Stores a desired pod with one container. Each start appends its PID to a file.
+  func putDesiredPod(
     _ uid: String, _ script: String, policy: String = "Always", grace: Int = 2,
     metadata: [(String, JSONValue)] = [], limits: JSONValue = [:]
   ) async throws {
@@ -96,7 +96,7 @@ actor AgentNode {
     object["namespace"] = "default"
     object["uid"] = .string(uid)
     for (name, value) in metadata { object[name] = value }
-    // Kubernetes makes one `$` of two in a command.
+    // Kubernetes reduces `$$` to `$` in a command.
     let command = "echo $$$$ >> '\(startsPath(uid))'; \(script)"
     let pod: JSONValue = [
       "metadata": .object(object),
@@ -114,7 +114,7 @@ actor AgentNode {
     try await run(["put", desiredKey(uid), pod.text()])
   }
 
-  func unwant(_ uid: String) async throws {
+  func deleteDesiredPod(_ uid: String) async throws {
     try await run(["del", desiredKey(uid)])
   }
 
@@ -124,7 +124,7 @@ actor AgentNode {
     return outcome.output
   }
 
-  /// The reported status; nil where nothing is reported.
+  /// Returns the reported status, or nil if there is none.
   func status(_ uid: String) async throws -> JSONValue? {
     guard let text = try await get("/nodes/\(name)/actual/pods/\(uid)") else { return nil }
     return try JSONValue(parsing: Bytes(text))
@@ -150,31 +150,31 @@ actor AgentNode {
       $0["state"]?["running"] != nil && $0["restartCount"]?.int64 == restarts
     }
     try await eventually("the process of \(uid) has begun") {
-      try starts(uid).count > Int(restarts) ? true : nil
+      try startedPIDs(uid).count > Int(restarts) ? true : nil
     }
     return status
   }
 
-  /// Every process that a pod's container was started as, in order.
-  nonisolated func starts(_ uid: String) throws -> [Int32] {
+  /// Returns the PID of every start of a pod's container, in order.
+  nonisolated func startedPIDs(_ uid: String) throws -> [Int32] {
     guard Files.exists(startsPath(uid)) else { return [] }
     return try Files.read(startsPath(uid)).text.split(separator: "\n").compactMap { Int32($0) }
   }
 
-  nonisolated func alive(_ uid: String) throws -> [Int32] {
-    try starts(uid).filter { pid in
+  nonisolated func livePIDs(_ uid: String) throws -> [Int32] {
+    try startedPIDs(uid).filter { pid in
       guard let status = try ProcessStatus.read(pid: pid) else { return false }
       return !status.isZombie
     }
   }
 
-  nonisolated func folder(_ uid: String) -> PodDirectory {
+  nonisolated func directory(_ uid: String) -> PodDirectory {
     PodDirectory("\(scratch.path)/node/pods/\(uid)")
   }
 
-  /// The pod's supervisor; nil where none runs.
+  /// Returns the pod's supervisor, or nil if none is running.
   nonisolated func supervisor(_ uid: String) throws -> Process? {
-    try folder(uid).supervisor()
+    try directory(uid).supervisor()
   }
 
   nonisolated func startsPath(_ uid: String) -> String { "\(scratch.path)/\(uid).starts" }
@@ -183,19 +183,19 @@ actor AgentNode {
   func run(_ arguments: [String]) async throws {
     let outcome = try await etcdctl.run(arguments)
     guard outcome.status == 0 else {
-      throw Overdue(what: "etcdctl \(arguments)", seconds: 0, detail: outcome.errors)
+      throw ConditionTimeout(what: "etcdctl \(arguments)", seconds: 0, detail: outcome.errors)
     }
   }
 
-  /// Ends the agent, then every pod as a node that goes down would.
-  private func end() async throws {
+  /// Stops the agent, and then every pod, as a node shutdown would.
+  private func shutDown() async throws {
     try await killAgent()
     let pods = "\(scratch.path)/node/pods"
     guard Files.exists(pods) else { return }
     for uid in try Files.list(pods) {
-      // The lock may be changing hands, so whoever holds it is told, until it is free.
+      // The lock may pass to another supervisor, so signal each holder until it is free.
       try await eventually("the supervisor of \(uid) ends", within: .seconds(20)) {
-        guard try self.folder(uid).isSupervised() else { return true }
+        guard try self.directory(uid).isSupervised() else { return true }
         try? self.supervisor(uid)?.signal(.terminate)
         return nil
       }

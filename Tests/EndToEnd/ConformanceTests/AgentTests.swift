@@ -6,55 +6,59 @@ import NodeAgentCore
 import Testing
 
 extension Conformance {
-  /// `keelson agent` with real pods against a store; killed wherever that hurts most.
+  /// Tests `keelson agent` with real pods against a store, including kills at the worst times.
   @Suite struct `The node agent` {
-    @Test func `makes a pod so, reports it, and removes it with its report`() async throws {
+    @Test func `the agent starts a pod, reports its status, and removes both on deletion`()
+      async throws
+    {
       try await AgentNode.serving { node, _ in
-        try await node.want("u1", "echo hello; exec sleep 60")
+        try await node.putDesiredPod("u1", "echo hello; exec sleep 60")
         let container = try await node.running("u1")
-        let pid = try #require(try node.starts("u1").first)
+        let pid = try #require(try node.startedPIDs("u1").first)
         #expect(container["containerID"]?.string?.hasPrefix("process://\(pid)/") == true)
         let report = try #require(try await node.status("u1"))
         #expect(report["status"]?["phase"]?.string == "Running")
         #expect(report["desiredRevision"]?.int64 ?? 0 > 0)
-        let log = node.folder("u1").logPath(container: "main", attempt: 1)
+        let log = node.directory("u1").logPath(container: "main", attempt: 1)
         try await eventually("the log has the output") {
           try Files.read(log).text.hasSuffix(" stdout F hello\n") ? true : nil
         }
         let own = try await node.get("/nodes/n1/actual/node")
         #expect(own?.contains(#""kind":"Node""#) == true)
-        try await node.unwant("u1")
+        try await node.deleteDesiredPod("u1")
         try await eventually("the report goes") {
           try await node.status("u1") == nil ? true : nil
         }
-        #expect(try node.alive("u1").isEmpty)
-        #expect(!Files.exists(node.folder("u1").path))
+        #expect(try node.livePIDs("u1").isEmpty)
+        #expect(!Files.exists(node.directory("u1").path))
       }
     }
 
-    /// Every pod's supervisor may have taken one before the agent comes back.
-    @Test func `without an inotify instance it does all this, too`() async throws {
+    /// The pods' supervisors may have used all inotify instances before the agent restarts.
+    @Test func `the agent manages pods without an inotify instance`() async throws {
       let keelson = try AgentNode.keelson(withoutInotify: "instances")
       try await AgentNode.serving(keelson: keelson) { node, _ in
-        try await node.want("u1", "exec sleep 60")
+        try await node.putDesiredPod("u1", "exec sleep 60")
         _ = try await node.running("u1")
         try await node.killAgent()
         try await node.startAgent()
-        try await node.unwant("u1")
+        try await node.deleteDesiredPod("u1")
         try await eventually("the report goes") {
           try await node.status("u1") == nil ? true : nil
         }
-        #expect(try node.alive("u1").isEmpty)
-        #expect(!Files.exists(node.folder("u1").path))
+        #expect(try node.livePIDs("u1").isEmpty)
+        #expect(!Files.exists(node.directory("u1").path))
       }
     }
 
-    @Test func `why a pod's supervisor cannot work stands on the pod`() async throws {
+    @Test func `the reason why a supervisor cannot start is reported in the pod status`()
+      async throws
+    {
       try await AgentNode.serving { node, _ in
-        // A folder cannot be a lock.
-        let lock = node.folder("u1").lockPath
-        try Files.makeFolders(lock)
-        try await node.want("u1", "exec sleep 60")
+        // A directory cannot be used as a lock file.
+        let lock = node.directory("u1").lockPath
+        try Files.makeDirectories(lock)
+        try await node.putDesiredPod("u1", "exec sleep 60")
         let waiting = try await node.container("u1", "u1 says why it waits") {
           $0["state"]?["waiting"]?["reason"]?.string == "CreateContainerError"
         }
@@ -68,37 +72,38 @@ extension Conformance {
     @Test func `a pod that is being deleted is stopped and stays reported`() async throws {
       try await AgentNode.serving { node, _ in
         let script = "trap 'exit 5' TERM; while :; do sleep 60 & wait $!; done"
-        try await node.want("u1", script)
+        try await node.putDesiredPod("u1", script)
         _ = try await node.running("u1")
-        try await node.want(
+        try await node.putDesiredPod(
           "u1", script, metadata: [("deletionTimestamp", "2026-11-22T17:30:00Z")])
         let ended = try await node.container("u1", "u1 has ended") {
           $0["state"]?["terminated"] != nil
         }
         #expect(ended["state"]?["terminated"]?["exitCode"]?.int64 == 5)
         #expect(try await node.status("u1")?["status"]?["phase"]?.string == "Failed")
-        #expect(try node.alive("u1").isEmpty)
+        #expect(try node.livePIDs("u1").isEmpty)
       }
     }
 
-    @Test func `a failing pod is restarted with growing waits`() async throws {
+    @Test func `a failing pod is restarted with increasing backoff`() async throws {
       try await AgentNode.serving { node, _ in
-        try await node.want("u1", "exit 7")
+        try await node.putDesiredPod("u1", "exit 7")
         let waiting = try await node.container("u1", "u1 waits") {
           $0["restartCount"]?.int64 ?? 0 >= 2
             && $0["state"]?["waiting"]?["reason"]?.string == "CrashLoopBackOff"
         }
         #expect(waiting["lastState"]?["terminated"]?["exitCode"]?.int64 == 7)
-        // 0, 0.3, 0.6 and 1.2 s lie between the starts: five within two seconds are too many.
-        let starts = try node.starts("u1").count
+        // The delays between starts are 0, 0.3, 0.6 and 1.2 s, so five starts within two seconds
+        // are too many.
+        let starts = try node.startedPIDs("u1").count
         #expect(starts <= 4)
       }
     }
 
-    @Test func `a memory limit is kept, or the node says that it is not`() async throws {
+    @Test func `a memory limit is enforced, or the node reports that it is not`() async throws {
       try await AgentNode.serving { node, _ in
-        // tail keeps the last line, which never ends: 200 MB against 50.
-        try await node.want(
+        // tail buffers the last line, which never ends: 200 MB against a limit of 50 MB.
+        try await node.putDesiredPod(
           "u1", "head -c 200000000 /dev/zero | tail", policy: "Never", limits: ["memory": "50M"])
         let ended = try await node.container("u1", "u1 has ended") {
           $0["state"]?["terminated"] != nil
@@ -116,7 +121,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a heartbeat of nobody is taken over, another agent's is waited for`()
+    @Test func `the agent takes over an unowned heartbeat, and waits for another agent's`()
       async throws
     {
       try await AgentNode.serving { node, cluster in
@@ -135,16 +140,17 @@ extension Conformance {
         let grant = try await etcdctl.run(["lease", "grant", "3"])
         let other = try #require(grant.output.split(separator: " ").dropFirst().first)
         try await node.run(["put", "/nodes/n1/heartbeat", "", "--lease=\(other)"])
-        try await node.want("u1", "exec sleep 60")
+        try await node.putDesiredPod("u1", "exec sleep 60")
         try await node.startAgent()
-        // Fenced: what is desired comes with the session, after the other's lease has ended.
+        // Fencing: the agent reads the desired pods with its session, after the other agent's lease
+        // has expired.
         _ = try await node.running("u1")
         let now = try await lease()
         #expect(now != nil && now != Int64(other, radix: 16))
       }
     }
 
-    @Test func `a value that is no pod is reported as that`() async throws {
+    @Test func `an invalid desired pod is reported as invalid`() async throws {
       try await AgentNode.serving { node, _ in
         try await node.run(["put", node.desiredKey("u1"), "{\"spec\":{}}"])
         let status = try await eventually("u1 is refused") {
@@ -156,12 +162,12 @@ extension Conformance {
       }
     }
 
-    @Test func `killed, its successor adopts the pods and learns what ended meanwhile`()
+    @Test func `a new agent adopts the pods of a killed one and reports those that exited`()
       async throws
     {
       try await AgentNode.serving { node, _ in
-        try await node.want("stays", "exec sleep 60")
-        try await node.want(
+        try await node.putDesiredPod("stays", "exec sleep 60")
+        try await node.putDesiredPod(
           "ends", "while [ ! -e '\(node.scratch.path)/go' ]; do sleep 0.05; done; exit 9",
           policy: "Never")
         _ = try await node.running("stays")
@@ -169,7 +175,8 @@ extension Conformance {
         try await node.killAgent()
         _ = try node.scratch.write("go", "")
         try await eventually("the end is on record") { () -> Bool? in
-          guard case .exited? = try node.folder("ends").record()?["main"]?.state else { return nil }
+          guard case .exited? = try node.directory("ends").readObservedState()?["main"]?.state
+          else { return nil }
           return true
         }
         try await node.startAgent()
@@ -178,19 +185,19 @@ extension Conformance {
         }
         #expect(ended["state"]?["terminated"]?["exitCode"]?.int64 == 9)
         _ = try await node.running("stays")
-        #expect(try node.starts("stays").count == 1 && node.starts("ends").count == 1)
-        #expect(try node.alive("stays") == node.starts("stays"))
+        #expect(try node.startedPIDs("stays").count == 1 && node.startedPIDs("ends").count == 1)
+        #expect(try node.livePIDs("stays") == node.startedPIDs("stays"))
       }
     }
 
-    /// Every start leaves a line, so a second one cannot hide.
+    /// Each start appends a line, so a duplicate start is detected.
     @Test(arguments: 0..<8)
-    func `killed with its supervisors at a seeded moment, nothing runs twice`(
+    func `no container runs twice if the agent and supervisors are killed at any time`(
       seed: Int
     ) async throws {
       try await AgentNode.serving { node, _ in
         var random = PRNG(seed: UInt64(seed))
-        try await node.want("u1", "exec sleep 600")
+        try await node.putDesiredPod("u1", "exec sleep 600")
         for _ in 0..<3 {
           let moment = Machine.now() + .microseconds(Int64(random.below(120_000)))
           while Machine.now() < moment { try await Task.sleep(for: .milliseconds(1)) }
@@ -198,23 +205,23 @@ extension Conformance {
             try supervisor.signal(.kill)
           }
           try await node.killAgent()
-          #expect(try node.alive("u1").count <= 1)
+          #expect(try node.livePIDs("u1").count <= 1)
           try await node.startAgent()
         }
-        // The report lags behind a kill; once it has caught up it accounts for every start.
+        // The status lags behind a kill. Once it has caught up, it accounts for every start.
         _ = try await node.container(
           "u1", "the report accounts for every start", within: .seconds(20)
         ) {
           guard $0["state"]?["running"] != nil, let restarts = $0["restartCount"]?.int64 else {
             return false
           }
-          return (try? node.starts("u1").count <= Int(restarts) + 1) == true
-            && (try? node.alive("u1").count) == 1
+          return (try? node.startedPIDs("u1").count <= Int(restarts) + 1) == true
+            && (try? node.livePIDs("u1").count) == 1
         }
       }
     }
 
-    @Test func `a lost supervisor is replaced, and its processes run on`() async throws {
+    @Test func `a lost supervisor is replaced, and its processes keep running`() async throws {
       try await AgentNode.serving { node, _ in
         func replaceSupervisor() async throws {
           let lost = try #require(try node.supervisor("u1"))
@@ -223,37 +230,38 @@ extension Conformance {
             try node.supervisor("u1").flatMap { $0 == lost ? nil : $0 }
           }
         }
-        try await node.want("u1", "exec sleep 60")
+        try await node.putDesiredPod("u1", "exec sleep 60")
         _ = try await node.running("u1")
         try await replaceSupervisor()
         // The process is the agent's child by now.
-        try Process(pid: #require(try node.alive("u1").first)).signal(.user1)
+        try Process(pid: #require(try node.livePIDs("u1").first)).signal(.user1)
         let container = try await node.running("u1", restarts: 1)
         #expect(container["lastState"]?["terminated"]?["exitCode"]?.int64 == 138)
-        // The next one was not started by the agent that has to notice its end.
+        // The agent that must detect the next supervisor's exit is not the one that started it.
         try await node.killAgent()
         try await node.startAgent()
         try await replaceSupervisor()
         _ = try await node.running("u1", restarts: 1)
-        #expect(try node.starts("u1").count == 2 && node.alive("u1").count == 1)
+        #expect(try node.startedPIDs("u1").count == 2 && node.livePIDs("u1").count == 1)
       }
     }
 
-    @Test func `goes on without the store, also after a restart`() async throws {
+    @Test func `the agent keeps running pods without the store, even after a restart`() async throws
+    {
       try await AgentNode.serving { node, cluster in
-        try await node.want("u1", "exec sleep 60")
+        try await node.putDesiredPod("u1", "exec sleep 60")
         _ = try await node.running("u1")
         try await cluster.kill(0)
-        let first = try #require(try node.alive("u1").first)
+        let first = try #require(try node.livePIDs("u1").first)
         try Process(pid: first).signal(.kill)
         let second = try await eventually("u1 runs again") {
-          try node.alive("u1").first { $0 != first }
+          try node.livePIDs("u1").first { $0 != first }
         }
         try await node.killAgent()
         try await node.startAgent()
         try Process(pid: second).signal(.kill)
         try await eventually("the new agent starts it again") {
-          try node.alive("u1").first { $0 != first && $0 != second }
+          try node.livePIDs("u1").first { $0 != first && $0 != second }
         }
         try await cluster.start(0)
         try await cluster.awaitHealth(of: 0)
@@ -264,12 +272,13 @@ extension Conformance {
         }
         let restarts = Int(container["restartCount"]?.int64 ?? 0)
         try await eventually("every start has left its line") {
-          try node.starts("u1").count == restarts + 1 && node.alive("u1").count == 1 ? true : nil
+          try node.startedPIDs("u1").count == restarts + 1 && node.livePIDs("u1").count == 1
+            ? true : nil
         }
       }
     }
 
-    @Test func `its heartbeat is leased, and goes when the agent does`() async throws {
+    @Test func `the heartbeat has a lease, and is removed when the agent stops`() async throws {
       try await AgentNode.serving { node, cluster in
         let etcdctl = try cluster.etcdctl()
         let lease = try await eventually("the heartbeat stands under a lease") { () -> Int64? in
@@ -278,8 +287,8 @@ extension Conformance {
           return value["kvs"]?[0]?["lease"]?.int64
         }
         let hex = String(lease, radix: 16)
-        let life = try await etcdctl.run(["lease", "timetolive", hex])
-        #expect(life.output.contains("granted with TTL(10s)"))
+        let remaining = try await etcdctl.run(["lease", "timetolive", hex])
+        #expect(remaining.output.contains("granted with TTL(10s)"))
         try await node.killAgent()
         try await eventually("the heartbeat lapses", within: .seconds(20)) {
           let found = try await etcdctl.run(["get", "/nodes/n1/heartbeat"])
@@ -288,12 +297,12 @@ extension Conformance {
       }
     }
 
-    @Test func `told to stop it ends at once and leaves its pods running`() async throws {
+    @Test func `on SIGTERM the agent exits immediately and leaves its pods running`() async throws {
       try await AgentNode.serving { node, _ in
-        try await node.want("u1", "exec sleep 60")
+        try await node.putDesiredPod("u1", "exec sleep 60")
         _ = try await node.running("u1")
         #expect(try await node.signalAgent(.terminate) == .exited(code: 0))
-        #expect(try node.alive("u1").count == 1)
+        #expect(try node.livePIDs("u1").count == 1)
       }
     }
   }

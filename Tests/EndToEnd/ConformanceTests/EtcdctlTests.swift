@@ -3,11 +3,11 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// etcdctl 3.4 says the same about three members of Keelson as about three of etcd 3.4, which
-  /// serve one after the other on the same ports and so have the same ids.
+  /// etcdctl 3.4 prints the same output for three Keelson members as for three etcd 3.4 members.
+  /// The clusters run one after the other on the same ports, and so have the same IDs.
   @Suite struct `Stock etcdctl` {
     @Test(arguments: [false, true])
-    func `tells no difference to etcd`(secure: Bool) async throws {
+    func `etcdctl prints the same output as with etcd`(secure: Bool) async throws {
       let certificates = secure ? try await Certificates() : nil
       let ports = try freePorts(6)
       func transcript(_ server: StoreCluster.Server) async throws -> Transcript {
@@ -21,25 +21,25 @@ extension Conformance {
       }
       let expected = try await transcript(.etcd)
       let actual = try await transcript(.keelson)
-      for (left, right) in zip(expected.answers, actual.answers) {
+      for (left, right) in zip(expected.outputs, actual.outputs) {
         #expect(right.answer == left.answer, "etcdctl \(left.step)")
       }
-      #expect(expected.answers.count == actual.answers.count)
+      #expect(expected.outputs.count == actual.outputs.count)
     }
 
-    @Test func `watches from a revision with previous values as etcd does`() async throws {
+    @Test func `a watch from a revision with previous values matches etcd`() async throws {
       let ports = try freePorts(2)
       func watched(_ server: StoreCluster.Server) async throws -> [String] {
         try await StoreCluster.serving(1, server: server, ports: ports) { cluster in
           let etcdctl = try cluster.etcdctl()
-          let folder = try ScratchFolder()
+          let directory = try ScratchDirectory()
           for step in ["put w/a 1", "put w/b 1", "put w/a 2", "del w/b", "put other x"] {
             _ = try await etcdctl.run(Step(step).arguments)
           }
           let watches = try Self.watches.map { line in
-            try etcdctl.start(Step(line).arguments, in: folder)
+            try etcdctl.start(Step(line).arguments, in: directory)
           }
-          // Live events behind the history.
+          // Live events follow the historical ones.
           _ = try await etcdctl.run(["put", "w/c", "9"])
           _ = try await etcdctl.run(
             ["txn"], input: "\ndel w/a\nput w/d 1\nput w/last 1\n\n\n")
@@ -52,7 +52,7 @@ extension Conformance {
                 ? true : nil
             }
           }
-          // The stream is ordered: a second event behind the last shows that no more follow.
+          // The stream is ordered, so a second event after the last shows that no others follow.
           _ = try await etcdctl.run(["put", "w/last", "end"])
           for (line, watch) in zip(Self.watches, watches) {
             try await eventually("the end reaches watch \(line)") {
@@ -60,7 +60,7 @@ extension Conformance {
             }
             try await watch.kill()
             let output = try watch.output()
-            // How many events share a response is a matter of time; what they are is not.
+            // How events are batched into responses depends on timing, but the events do not.
             let events = output.matches(of: /"Events":\[([^\]]*)\]/).map { String($0.1) }
             outputs.append(events.isEmpty ? output : events.joined(separator: ","))
           }
@@ -81,14 +81,14 @@ extension Conformance {
       "watch w/ w0 --rev 1",
     ]
 
-    @Test func `an idle watch is told the revision, as etcd tells it`() async throws {
-      func told(_ server: StoreCluster.Server) async throws -> String {
+    @Test func `an idle watch gets progress notifications as in etcd`() async throws {
+      func progressOutput(_ server: StoreCluster.Server) async throws -> String {
         let flags = ["--experimental-watch-progress-notify-interval", "150ms"]
         return try await StoreCluster.serving(1, server: server, flags: flags) { cluster in
           let etcdctl = try cluster.etcdctl()
           _ = try await etcdctl.run(["put", "other", "1"])
-          let folder = try ScratchFolder()
-          let watch = try etcdctl.start(["watch", "k", "--progress-notify"], in: folder)
+          let directory = try ScratchDirectory()
+          let watch = try etcdctl.start(["watch", "k", "--progress-notify"], in: directory)
           try await eventually("two notes come") {
             try watch.output().split(separator: "\n").count >= 2 ? true : nil
           }
@@ -96,21 +96,21 @@ extension Conformance {
           return try String(watch.output().split(separator: "\n")[0])
         }
       }
-      #expect(try await told(.keelson) == (try await told(.etcd)))
+      #expect(try await progressOutput(.keelson) == (try await progressOutput(.etcd)))
     }
 
-    @Test func `a full quota stops puts until history goes and the alarm is cleared`()
+    @Test func `a full quota rejects puts until compaction and clearing the alarm`()
       async throws
     {
       let flags = ["--quota-backend-bytes", "\(4 << 20)"]
       try await StoreCluster.serving(3, flags: flags) { cluster in
         let etcdctl = try cluster.etcdctl()
         let value = String(repeating: "x", count: 500_000)
-        let refusal = try await eventually("the quota is full") {
+        let rejection = try await eventually("the quota is full") {
           let put = try await etcdctl.run(["put", "k"], input: value)
           return put.status == 0 ? nil : put.errors
         }
-        #expect(refusal.contains("Error: etcdserver: mvcc: database space exceeded"))
+        #expect(rejection.contains("Error: etcdserver: mvcc: database space exceeded"))
         let alarms = try await etcdctl.run(["alarm", "list"])
         #expect(alarms.output.contains(/^memberID:[0-9]+ alarm:NOSPACE/))
         let health = try await cluster.curl().run(["\(cluster.clientURL(0))/health"])
@@ -130,7 +130,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a watch on a compacted revision ends`() async throws {
+    @Test func `a watch on a compacted revision is canceled`() async throws {
       try await StoreCluster.serving(1) { cluster in
         let etcdctl = try cluster.etcdctl()
         for value in 1...4 { _ = try await etcdctl.run(["put", "k", "\(value)"]) }
@@ -143,14 +143,16 @@ extension Conformance {
       }
     }
 
-    @Test func `keep-alive renews and an unrenewed lease ends with its keys`() async throws {
+    @Test func `keep-alive renews a lease, and an unrenewed lease expires with its keys`()
+      async throws
+    {
       try await StoreCluster.serving(3) { cluster in
         let etcdctl = try cluster.etcdctl()
         let granted = try await etcdctl.run(["lease", "grant", "2"])
         let lease = String(try #require(granted.output.split(separator: " ").dropFirst().first))
         #expect(try await etcdctl.run(["put", "leased", "x", "--lease", lease]).output == "OK\n")
-        let folder = try ScratchFolder()
-        let renewing = try etcdctl.start(["lease", "keep-alive", lease], in: folder)
+        let directory = try ScratchDirectory()
+        let renewing = try etcdctl.start(["lease", "keep-alive", lease], in: directory)
         try await eventually("the lease is renewed for longer than it was granted") {
           try renewing.output().split(separator: "\n").count >= 4 ? true : nil
         }
@@ -166,7 +168,7 @@ extension Conformance {
       }
     }
 
-    @Test func `endpoint status shows three members of which one leads`() async throws {
+    @Test func `endpoint status shows three members and one leader`() async throws {
       try await StoreCluster.serving(3) { cluster in
         let status = try await cluster.etcdctl().run(["endpoint", "status"])
         #expect(status.status == 0)
@@ -180,12 +182,12 @@ extension Conformance {
       }
     }
 
-    @Test func `its performance check passes its smallest load`() async throws {
+    @Test func `etcdctl check perf completes its smallest load without errors`() async throws {
       try await StoreCluster.serving(3) { cluster in
         let check = try await cluster.etcdctl().run(
           ["check", "perf", "--load=s"], within: .seconds(120))
-        // The throughput and latency that the check asks for depend on the machine's disk; that
-        // every write was taken does not.
+        // The required throughput and latency depend on the machine's disk, but the success of
+        // every write does not.
         #expect(!check.output.contains("FAIL: too many errors"))
         #expect(check.output.contains("PASS: Throughput"), "\(check)")
       }

@@ -3,7 +3,8 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// The stock programs against stock etcd: what the other suites build on works.
+  /// Tests the harness that the other suites depend on, with upstream programs against upstream
+  /// etcd.
   @Suite struct `The harness` {
     @Test func `serves etcd over TLS and finds its leader`() async throws {
       let certificates = try await Certificates()
@@ -17,7 +18,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a program that is missing says what brings it`() {
+    @Test func `the error for a missing program names the package that provides it`() {
       let missing = Program.locate("keelson-no-such-program", package: "nothing")
       #expect(throws: MissingProgram.self) { try missing.get() }
     }

@@ -4,7 +4,8 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// `keelson agent --hollow`: many nodes in one process, the real core of each on the real store.
+  /// `keelson agent --hollow`: many nodes in one process, each with the real agent core, against a
+  /// real store.
   @Suite struct `Hollow agents` {
     private func pod(_ uid: String) -> String {
       """
@@ -16,7 +17,7 @@ extension Conformance {
     @Test func `each node runs its own pods and reports them once`() async throws {
       try await StoreCluster.serving(1) { cluster in
         let etcdctl = try cluster.etcdctl()
-        let scratch = try ScratchFolder()
+        let scratch = try ScratchDirectory()
         let agents = try Program.keelson.get().start(
           [
             "agent", "--hollow", "3", "--node-prefix", "void-", "--seed", "7", "--endpoints",
@@ -51,11 +52,11 @@ extension Conformance {
         ].map { $0?["lease"]?.int64 ?? 0 }
         #expect(Set(leases).count == 2 && !leases.contains(0))
         try agents.signal(.terminate)
-        #expect(try await agents.end(within: .seconds(10)) == .exited(code: 0))
+        #expect(try await agents.waitForExit(within: .seconds(10)) == .exited(code: 0))
       }
     }
 
-    @Test func `a prefix that names no node is refused`() async throws {
+    @Test func `a prefix that is not a valid node name is rejected`() async throws {
       let outcome = try await Program.keelson.get().run([
         "agent", "--hollow", "1", "--node-prefix", "Void_",
       ])

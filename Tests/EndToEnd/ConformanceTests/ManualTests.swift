@@ -3,21 +3,24 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// The pages of `Sources/Programs/Manual/Pages`, as a user reads them.
+  /// Tests the pages in `Sources/Programs/Manual/Pages` through `keelson help`.
   @Suite struct `The manual` {
     private static let root = Repository.root
-    private static let folder = "\(root)/Sources/Programs/Manual/Pages"
+    private static let directory = "\(root)/Sources/Programs/Manual/Pages"
 
     /// The path of each page, by topic.
     private static func pages() throws -> [(topic: String, path: String)] {
-      try Files.list(folder).filter { $0 != "aliases.txt" }.flatMap { chapter in
-        try Files.list("\(folder)/\(chapter)").filter { $0.hasSuffix(".md") }.map { file in
-          (file == "README.md" ? chapter : String(file.dropLast(3)), "\(folder)/\(chapter)/\(file)")
+      try Files.list(directory).filter { $0 != "aliases.txt" }.flatMap { chapter in
+        try Files.list("\(directory)/\(chapter)").filter { $0.hasSuffix(".md") }.map { file in
+          (
+            file == "README.md" ? chapter : String(file.dropLast(3)),
+            "\(directory)/\(chapter)/\(file)"
+          )
         }
       }
     }
 
-    @Test func `is printed page by page, and its list names them all`() async throws {
+    @Test func `help prints every page, and its list names all of them`() async throws {
       let keelson = try Program.keelson.get()
       let list = try await keelson.run(["help", "--all"])
       let pages = try Self.pages()
@@ -34,7 +37,7 @@ extension Conformance {
       }
     }
 
-    @Test func `has every page that a release, a page or a message names`() async throws {
+    @Test func `has every page that a release, another page or a message refers to`() async throws {
       let keelson = try Program.keelson.get()
       let released = try Files.read("\(Self.root)/Fixtures/released/manual-pages.txt").text
       let mentioned = try await Program.locate("grep", package: "grep").get().run(
@@ -51,7 +54,9 @@ extension Conformance {
       }
     }
 
-    @Test func `starts with one screen of commands, and helps to find the rest`() async throws {
+    @Test func `the overview fits on one screen, and shows how to find the other commands`()
+      async throws
+    {
       let keelson = try Program.keelson.get()
       let overview = try await keelson.run(["--help"]).output
       let lines = overview.split(separator: "\n", omittingEmptySubsequences: false).dropLast()
@@ -72,7 +77,8 @@ extension Conformance {
       }
     }
 
-    /// Every line that begins with `keelson`, joined where a backslash ends it.
+    /// Returns the arguments of every line that starts with `keelson`, with continuation lines
+    /// joined.
     private static func examples(in page: String) -> [[String]] {
       let text = page.split(separator: "\\\n").joined()
       let lines = text.split(separator: "\n").filter { $0.hasPrefix("keelson ") }
@@ -81,9 +87,10 @@ extension Conformance {
       }
     }
 
-    /// The help of the command that an example calls: of `store lease` rather than of `store`.
+    /// Returns the help of the innermost command that an example calls, such as `store lease` and
+    /// not `store`.
     private static func help(
-      on example: [String], _ keelson: Program, cache: inout [[String]: Outcome]
+      on example: [String], _ keelson: Program, cache: inout [[String]: ProgramResult]
     ) async throws -> String {
       var path: [String] = []
       while true {
@@ -98,10 +105,10 @@ extension Conformance {
       }
     }
 
-    @Test func `names commands and flags that there are`() async throws {
+    @Test func `its examples use only commands and flags that exist`() async throws {
       let keelson = try Program.keelson.get()
       var checked = 0
-      var cache: [[String]: Outcome] = [:]
+      var cache: [[String]: ProgramResult] = [:]
       var texts = try (Self.pages().map(\.path) + ["\(Self.root)/README.md"]).map {
         ($0, try Files.read($0).text)
       }

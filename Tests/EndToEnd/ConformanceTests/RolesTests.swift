@@ -3,7 +3,7 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// Who may do what with which certificate, over real TLS.
+  /// Tests authorization by client certificate, over real TLS.
   @Suite struct `Certificate roles` {
     private static let document = """
       {"roles": [{"name": "node", "permissions": [
@@ -16,13 +16,13 @@ extension Conformance {
 
     private static let secret = "/registry/secrets/ns/db"
 
-    /// Three members with these roles, and keys that the tests ask for.
+    /// Runs `body` with three members that have these roles and the test keys.
     private static func serving(_ body: (StoreCluster) async throws -> Void) async throws {
       let certificates = try await Certificates(users: [
         ("root", "root"), ("n1", "node"), ("n10", "node"), ("guest", "unknown"),
       ])
-      let folder = try ScratchFolder()
-      let roles = try folder.write("roles.json", document)
+      let directory = try ScratchDirectory()
+      let roles = try directory.write("roles.json", document)
       try await StoreCluster.serving(
         3, certificates: certificates, flags: ["--certificate-roles", roles]
       ) { cluster in
@@ -50,26 +50,28 @@ extension Conformance {
     ]
 
     private static let refused: [(String, String)] = [
-      // Another node's keys: alone, by prefix, by range end, by name that begins alike.
+      // Another node's keys: by key, by prefix, by range end, and by a name with the same prefix.
       ("get /nodes/n2/desired/a", ""), ("get /nodes/n10/desired/a", ""),
       ("get /nodes/n1 --prefix", ""), ("get /nodes/ --prefix", ""),
       ("get /nodes/n1/ --from-key", ""), ("get /nodes/n1/ /nodes/n11", ""),
       ("get '' --prefix", ""), ("get /nodes/n1/ /nodes/n100 --keys-only", ""),
-      // What it may read but not write.
+      // Keys that the node may read but not write.
       ("put /nodes/n1/desired/a 1", ""), ("del /nodes/n1/desired/a", ""),
       ("put /network/x 1", ""), ("put /nodes/n1/heartbeat/x 1", ""),
       ("put /nodes/n10/actual/a 1", ""), ("put /nodes/n10/heartbeat 1", ""),
       ("del /nodes/n1/ --prefix", ""), ("del /nodes/n1/actual/ --from-key", ""),
-      // Every part of a transaction counts, taken or not.
+      // Every part of a transaction is authorized, even a branch that is not executed.
       ("txn", "mod(\"/nodes/n2/desired/a\") > \"0\"\n\n\nget /nodes/n1/desired/a\n\n"),
       ("txn", "\nput /nodes/n10/actual/a 1\n\n\n"),
       ("txn", "\nget /nodes/n1/desired/a\n\nget /nodes/n10/desired/a\n\n"),
       ("txn", "\ndel /nodes/n1/actual/ --prefix\ndel /nodes/n2/actual/ --prefix\n\n\n"),
-      // Others' kinds.
+      // Kinds that belong to other roles.
       ("get /registry/secrets/ns/db", ""), ("get /registry/pods/ns/p", ""),
     ]
 
-    @Test func `give a node its own subtree and nothing of its neighbours'`() async throws {
+    @Test func `give a node access to its own subtree, but not to those of other nodes`()
+      async throws
+    {
       try await Self.serving { cluster in
         let node = try cluster.etcdctl(as: "n1")
         for (line, input) in Self.allowed {
@@ -84,14 +86,14 @@ extension Conformance {
         }
         let guest = try cluster.etcdctl(as: "guest")
         #expect(try await guest.run(["get", "/network/x"]).errors.contains("permission denied"))
-        // Nothing of what was refused has happened.
+        // None of the rejected requests had an effect.
         let keys = try await cluster.etcdctl().run(["get", "", "--prefix", "--keys-only"])
         #expect(!keys.output.contains("/nodes/n10/actual/a"))
         #expect(keys.output.contains("/nodes/n1/desired/a"))
       }
     }
 
-    @Test func `let a node read a Secret exactly while it is granted`() async throws {
+    @Test func `let a node read a Secret only while it is granted`() async throws {
       try await Self.serving { cluster in
         let root = try cluster.etcdctl()
         let node = try cluster.etcdctl(as: "n1")
@@ -104,10 +106,10 @@ extension Conformance {
         #expect(try await node.run(["get", Self.secret, "--prefix"]).status != 0)
         #expect(try await node.run(["put", Self.secret, "mine"]).status != 0)
 
-        let folder = try ScratchFolder()
+        let directory = try ScratchDirectory()
         let watches = [
-          try node.start(["watch", Self.secret], in: folder),
-          try cluster.keelson(as: "n1").start(["watch", Self.secret], in: folder),
+          try node.start(["watch", Self.secret], in: directory),
+          try cluster.keelson(as: "n1").start(["watch", Self.secret], in: directory),
         ]
         for watch in watches {
           try await eventually("the watch gets the change") {
@@ -117,17 +119,17 @@ extension Conformance {
         }
         #expect(try await root.run(["del", grant]).status == 0)
         for watch in watches {
-          let exit = try await watch.end(within: .seconds(10))
+          let exit = try await watch.waitForExit(within: .seconds(10))
           #expect(exit != .exited(code: 0))
         }
-        // etcdctl 3.4 drops the reason of a watch that ends later than it began.
+        // etcdctl 3.4 omits the reason if a watch is canceled after it has started.
         #expect(try watches[0].errors().contains("watch is canceled by the server"))
         #expect(try watches[1].errors().contains("etcdserver: permission denied"))
         #expect(try await node.run(["get", Self.secret]).status != 0)
       }
     }
 
-    @Test func `refuse a watch on other nodes' keys, whatever its end`() async throws {
+    @Test func `reject a watch on other nodes' keys, whatever its range end`() async throws {
       try await Self.serving { cluster in
         let node = try cluster.etcdctl(as: "n1")
         for line in [
@@ -138,8 +140,8 @@ extension Conformance {
           #expect(
             (outcome.output + outcome.errors).contains("etcdserver: permission denied"), "\(line)")
         }
-        let folder = try ScratchFolder()
-        let watch = try node.start(["watch", "/nodes/n1/desired/", "--prefix"], in: folder)
+        let directory = try ScratchDirectory()
+        let watch = try node.start(["watch", "/nodes/n1/desired/", "--prefix"], in: directory)
         let root = try cluster.etcdctl()
         try await eventually("its own watch gets events") {
           _ = try await root.run(["put", "/nodes/n1/desired/b", "new"])
@@ -149,7 +151,7 @@ extension Conformance {
       }
     }
 
-    @Test func `do not let a lease reach keys that its holder may not write`() async throws {
+    @Test func `do not let a lease affect keys that its holder may not write`() async throws {
       try await Self.serving { cluster in
         let root = try cluster.etcdctl()
         let node = try cluster.etcdctl(as: "n1")
@@ -165,7 +167,7 @@ extension Conformance {
       }
     }
 
-    @Test func `are shown to and replaced by the administrator alone`() async throws {
+    @Test func `can be read and replaced only by the administrator`() async throws {
       try await Self.serving { cluster in
         let keelson = try cluster.keelson()
         let shown = try await keelson.run(["certificate-roles", "get"])
@@ -174,8 +176,8 @@ extension Conformance {
         let node = try cluster.keelson(as: "n1")
         #expect(try await node.run(["certificate-roles", "get"]).status != 0)
 
-        let folder = try ScratchFolder()
-        let empty = try folder.write("empty.json", "{\"roles\": []}")
+        let directory = try ScratchDirectory()
+        let empty = try directory.write("empty.json", "{\"roles\": []}")
         #expect(try await node.run(["certificate-roles", "apply", empty]).status != 0)
         let etcdctl = try cluster.etcdctl(as: "n1")
         #expect(try await etcdctl.run(["get", "/network/x"]).status == 0)
@@ -186,12 +188,12 @@ extension Conformance {
       }
     }
 
-    @Test func `are checked before the member starts`() async throws {
-      let folder = try ScratchFolder()
-      let broken = try folder.write("roles.json", "{\"roles\": [{\"name\": \"root\"}]}")
+    @Test func `are validated before the member starts`() async throws {
+      let directory = try ScratchDirectory()
+      let broken = try directory.write("roles.json", "{\"roles\": [{\"name\": \"root\"}]}")
       let cluster = try StoreCluster(members: 1, flags: ["--certificate-roles", broken])
       try await cluster.start(0)
-      #expect(try await cluster.awaitEnd(of: 0) == .exited(code: 1))
+      #expect(try await cluster.awaitExit(of: 0) == .exited(code: 1))
       #expect(await cluster.log(of: 0).contains("is not a valid certificate roles file"))
     }
   }

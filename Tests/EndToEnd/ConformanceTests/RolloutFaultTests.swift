@@ -3,8 +3,8 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// Each part is killed at five seeded moments under a running rollout; afterwards the store says
-  /// and the host runs what is wanted: no process is missing, none is left over.
+  /// Kills each component at five seeded moments during a rollout. Afterward, the store and the
+  /// host must match the desired state, with no missing or leftover processes.
   @Suite struct `A rollout of real processes` {
     private static let moments = 5
     private static let longestDelay = 600_000
@@ -17,19 +17,19 @@ extension Conformance {
       var random = PRNG(seed: seed)
       try await RolloutCluster.serving { cluster in
         try await cluster.rollOut()
-        try await cluster.awaitRight("the first version runs")
+        try await cluster.awaitConvergence("the first version runs")
         for moment in 0..<Self.moments {
           try await cluster.rollOut()
           let due = Machine.now() + .microseconds(random.below(Self.longestDelay))
           while Machine.now() < due { try await Task.sleep(for: .milliseconds(1)) }
           try await kill(cluster, random.below(100))
           try await repair(cluster)
-          try await cluster.awaitRight("\(part) was killed, moment \(moment)")
+          try await cluster.awaitConvergence("\(part) was killed, moment \(moment)")
         }
       }
     }
 
-    @Test func `outlives its store's leader`() async throws {
+    @Test func `survives the loss of the store's leader`() async throws {
       var killed = 0
       try await survive("the store's leader", seed: 1) { cluster, _ in
         killed = try await cluster.store.leader()
@@ -41,7 +41,7 @@ extension Conformance {
     }
 
     @Test(arguments: ["deployment", "scheduler"])
-    func `outlives the leader of`(reconciler: String) async throws {
+    func `survives the loss of a reconciler's leader`(reconciler: String) async throws {
       var killed = ""
       try await survive("the leader of \(reconciler)", seed: 2) { cluster, _ in
         killed = try await cluster.leader(of: reconciler)
@@ -51,7 +51,7 @@ extension Conformance {
       }
     }
 
-    @Test func `outlives a node's agent`() async throws {
+    @Test func `survives the loss of a node agent`() async throws {
       var killed = ""
       try await survive("an agent", seed: 3) { cluster, choice in
         killed = "agent-" + RolloutCluster.nodes[choice % RolloutCluster.nodes.count]
@@ -61,7 +61,7 @@ extension Conformance {
       }
     }
 
-    @Test func `outlives a pod's supervisor`() async throws {
+    @Test func `survives the loss of a pod supervisor`() async throws {
       try await survive("a supervisor", seed: 4) { cluster, choice in
         let node = RolloutCluster.nodes[choice % RolloutCluster.nodes.count]
         do {

@@ -3,7 +3,8 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// The scheduler under its own role and configuration, and `keelson why` on what real nodes say.
+  /// Tests the scheduler with its own role and configuration, and `keelson why` with reports from
+  /// real nodes.
   @Suite struct `Scheduling in a running cluster` {
     private static let configuration = """
       apiVersion: kubescheduler.config.k8s.io/v1
@@ -29,19 +30,24 @@ extension Conformance {
     }
 
     private func apply(_ manifests: String..., to cluster: UpCluster) async throws {
-      let outcome = try await cluster.administer(["apply", "-f", "-"], input: manifests.joined())
+      let outcome = try await cluster.runObjectCommand(
+        ["apply", "-f", "-"], input: manifests.joined())
       try #require(outcome.status == 0, "\(outcome)")
     }
 
-    private func awaitAnswer(on name: String, _ words: String, in cluster: UpCluster) async throws {
-      var answer = ""
-      try await eventually("why says \(words)", within: .seconds(30), detail: { answer }) {
-        answer = try await cluster.administer(["why", name, "--all"]).output
-        return answer.contains(words) ? true : nil
+    private func awaitExplanation(on name: String, _ text: String, in cluster: UpCluster)
+      async throws
+    {
+      var explanation = ""
+      try await eventually("why says \(text)", within: .seconds(30), detail: { explanation }) {
+        explanation = try await cluster.runObjectCommand(["why", name, "--all"]).output
+        return explanation.contains(text) ? true : nil
       }
     }
 
-    @Test func `a pod preempts once the budget allows, and why tells each stage`() async throws {
+    @Test func `a pod preempts once the budget allows it, and keelson why explains each stage`()
+      async throws
+    {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up", "--members", "1"])
         try await cluster.expectSuccess(["down"])
@@ -49,7 +55,7 @@ extension Conformance {
         try await cluster.expectSuccess(["up"])
         try await apply(
           pod("low"), pod("crash", command: "exit 3"), budget(minAvailable: 1), to: cluster)
-        try await awaitAnswer(on: "pod/low", "pod/low is ready on node/n1.", in: cluster)
+        try await awaitExplanation(on: "pod/low", "pod/low is ready on node/n1.", in: cluster)
         let high = """
           {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass",
            "metadata": {"name": "high"}, "value": 9}
@@ -60,16 +66,19 @@ extension Conformance {
             "topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "low"}}}]}},
           """
         try await apply(high, pod("high", spec: apart), to: cluster)
-        try await awaitAnswer(on: "pod/high", "the lower-priority pods (default/low)", in: cluster)
+        try await awaitExplanation(
+          on: "pod/high", "the lower-priority pods (default/low)", in: cluster)
         try await apply(budget(minAvailable: 0), to: cluster)
-        try await awaitAnswer(on: "pod/high", "pod/high is ready on node/n1.", in: cluster)
-        #expect(try await cluster.administer(["why", "pod/low"]).status == 1)
-        try await awaitAnswer(on: "pod/crash", "it exited with code 3", in: cluster)
+        try await awaitExplanation(on: "pod/high", "pod/high is ready on node/n1.", in: cluster)
+        #expect(try await cluster.runObjectCommand(["why", "pod/low"]).status == 1)
+        try await awaitExplanation(on: "pod/crash", "it exited with code 3", in: cluster)
       }
     }
 
-    @Test func `a mistake in the configuration is told with its line`() async throws {
-      let scratch = try ScratchFolder()
+    @Test func `an error in the scheduler configuration is reported with its line number`()
+      async throws
+    {
+      let scratch = try ScratchDirectory()
       let path = "\(scratch.path)/scheduler.yaml"
       try Files.replace(path, with: Bytes(Self.configuration + "\n  plugin: {}\n"))
       let outcome = try await Program.keelson.get().run(["scheduler", "--config", path])

@@ -3,20 +3,20 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// What a member says when it cannot start, and what it survives.
+  /// Tests a member's startup errors, and the bad conditions that it survives.
   @Suite struct `A member` {
-    @Test func `says that its port is in use`() async throws {
+    @Test func `reports that its port is in use`() async throws {
       let cluster = try StoreCluster(members: 1)
       let holder = try ListeningSocket(port: cluster.members[0].clientPort)
       try await cluster.start(0)
-      #expect(try await cluster.awaitEnd(of: 0) == .exited(code: 1))
+      #expect(try await cluster.awaitExit(of: 0) == .exited(code: 1))
       #expect(
         await cluster.log(of: 0).contains(
           "listen http://127.0.0.1:\(holder.port): address already in use"))
       #expect(!Files.exists(cluster.members[0].dataDirectory))
     }
 
-    @Test func `refuses the data directory of another cluster and changes nothing`() async throws {
+    @Test func `rejects the data directory of another cluster and changes nothing`() async throws {
       try await StoreCluster.serving(1) { cluster in
         #expect(try await cluster.etcdctl().run(["put", "k", "v"]).status == 0)
         try await cluster.kill(0)
@@ -31,7 +31,7 @@ extension Conformance {
       }
     }
 
-    @Test func `refuses a data directory that another process has open`() async throws {
+    @Test func `rejects a data directory that another process has open`() async throws {
       try await StoreCluster.serving(1) { cluster in
         let other = try StoreCluster(members: 1)
         let directory = ["--data-dir", cluster.members[0].dataDirectory]
@@ -42,20 +42,20 @@ extension Conformance {
       }
     }
 
-    @Test func `takes etcd's environment, and names of hosts`() async throws {
+    @Test func `accepts etcd's environment variables, and host names in URLs`() async throws {
       let ports = try freePorts(2)
-      let folder = try ScratchFolder()
+      let directory = try ScratchDirectory()
       let member = try Program.keelson.get().with(
         ["store", "serve"],
         environment: [
-          "ETCD_NAME=by-name", "ETCD_DATA_DIR=\(folder.path)/data",
+          "ETCD_NAME=by-name", "ETCD_DATA_DIR=\(directory.path)/data",
           "ETCD_LISTEN_CLIENT_URLS=http://localhost:\(ports[0])",
           "ETCD_ADVERTISE_CLIENT_URLS=http://localhost:\(ports[0])",
           "ETCD_LISTEN_PEER_URLS=http://localhost:\(ports[1])",
           "ETCD_INITIAL_ADVERTISE_PEER_URLS=http://localhost:\(ports[1])",
           "ETCD_INITIAL_CLUSTER=by-name=http://localhost:\(ports[1])",
         ]
-      ).start([], in: folder)
+      ).start([], in: directory)
       let etcdctl = try Program.etcdctl.get().with(
         ["--endpoints", "localhost:\(ports[0])"], environment: ["ETCDCTL_API=3"])
       do {
@@ -74,13 +74,13 @@ extension Conformance {
       try await member.kill()
     }
 
-    @Test func `names the flag that is wrong`() async throws {
+    @Test func `reports an unknown flag by name`() async throws {
       let outcome = try await Program.keelson.get().run(["store", "serve", "--dta-dir", "x"])
       #expect(outcome.status == 2)
       #expect(outcome.errors.contains("unknown flag: --dta-dir; did you mean --data-dir?"))
     }
 
-    @Test func `names the certificate that it cannot read`() async throws {
+    @Test func `reports the path of a certificate that it cannot read`() async throws {
       let outcome = try await Program.keelson.get().run([
         "store", "serve", "--listen-client-urls", "https://127.0.0.1:0",
         "--advertise-client-urls", "https://127.0.0.1:1", "--cert-file", "/nonexistent.crt",
@@ -90,23 +90,23 @@ extension Conformance {
       #expect(outcome.errors.contains("/nonexistent.crt"))
     }
 
-    @Test func `refuses a damaged log, names the place and changes nothing`() async throws {
+    @Test func `rejects a corrupt log, reports the position, and changes nothing`() async throws {
       try await StoreCluster.serving(1) { cluster in
         for value in 1...20 {
           _ = try await cluster.etcdctl().run(["put", "k", "\(value)"])
         }
         try await cluster.kill(0)
-        let folder = "\(cluster.members[0].dataDirectory)/wal"
-        let file = "\(folder)/\(try #require(try Files.list(folder).sorted().first))"
+        let directory = "\(cluster.members[0].dataDirectory)/wal"
+        let file = "\(directory)/\(try #require(try Files.list(directory).sorted().first))"
         var bytes = try Files.read(file).array
-        // In the middle of what was written, so below what later batches name as durable.
+        // Corrupt the middle of the written data, which later batches record as durable.
         let written = try #require(bytes.lastIndex { $0 != 0 })
-        // Batches fill whole sectors: what is zero may be padding that nothing reads.
+        // Batches are padded to full sectors, so a zero byte may be padding that is never read.
         let middle = try #require(bytes[(written / 2)...].firstIndex { $0 != 0 })
         bytes[middle] ^= 0x40
         try Files.replace(file, with: Bytes(bytes))
         try await cluster.start(0)
-        #expect(try await cluster.awaitEnd(of: 0) == .exited(code: 1))
+        #expect(try await cluster.awaitExit(of: 0) == .exited(code: 1))
         let log = await cluster.log(of: 0)
         #expect(log.contains("is damaged at byte"), "\(log)")
         #expect(log.contains(file))
@@ -114,11 +114,11 @@ extension Conformance {
       }
     }
 
-    /// Needs root, as mounting does.
-    @Test func `on a full disk says so and loses nothing`() async throws {
+    /// Requires root, in order to mount a file system.
+    @Test func `reports a full disk and loses no data`() async throws {
       let cluster = try StoreCluster(members: 1)
       let directory = cluster.members[0].dataDirectory
-      try Files.makeFolder(directory)
+      try Files.makeDirectory(directory)
       let mounted = try await Program.mount.get().run(
         ["-t", "tmpfs", "-o", "size=48m", "tmpfs", directory])
       try #require(mounted.status == 0, "mounting a tmpfs needs root: \(mounted)")
@@ -147,7 +147,7 @@ extension Conformance {
       #expect(exit == .exited(code: 1))
       #expect(await cluster.log(of: 0).contains("no space left on device"))
       #expect(acknowledged > 5)
-      _ = try await cluster.awaitEnd(of: 0)
+      _ = try await cluster.awaitExit(of: 0)
 
       let grown = try await Program.mount.get().run(
         ["-o", "remount,size=400m", directory])
@@ -169,11 +169,11 @@ extension Conformance {
           let garbage = (0..<random.below(3_000)).map { _ in
             UInt8(truncatingIfNeeded: random.next())
           }
-          let file = "\(cluster.folder.path)/garbage"
+          let file = "\(cluster.directory.path)/garbage"
           try Files.replace(file, with: Bytes(starts[round % starts.count] + garbage))
           let member = cluster.members[round % 3]
           for port in [member.clientPort, member.peerPort] {
-            // A member may close before all is read; what cat says to that does not matter.
+            // The member may close the connection early, so errors from cat are ignored.
             _ = try await bash.run(["-c", "cat \(file) > /dev/tcp/127.0.0.1/\(port)"])
           }
         }
@@ -218,10 +218,10 @@ extension Conformance {
     }
 
     /// etcd's `hasleader` metadata, which Kubernetes sends with every watch.
-    @Test func `refuses calls that need a leader while there is none`() async throws {
+    @Test func `rejects calls that require a leader while there is none`() async throws {
       try await StoreCluster.serving(3) { cluster in
         // A gRPC message: no compression, three bytes: a RangeRequest of the key "k".
-        let body = "\(cluster.folder.path)/range"
+        let body = "\(cluster.directory.path)/range"
         try Files.replace(body, with: Bytes([0, 0, 0, 0, 3, 0x0A, 1, 0x6B]))
         let call = try Program.nghttp.get().with([
           "--verbose", "-H", "content-type: application/grpc", "-H",
@@ -243,7 +243,7 @@ extension Conformance {
       }
     }
 
-    @Test func `serves pages, and pages only, on its metrics port`() async throws {
+    @Test func `serves only HTTP pages on its metrics port`() async throws {
       let port = try freePorts(1)[0]
       let url = "http://127.0.0.1:\(port)"
       try await StoreCluster.serving(1, flags: ["--listen-metrics-urls", url]) { cluster in
@@ -256,7 +256,7 @@ extension Conformance {
       }
     }
 
-    @Test func `serves curl over TLS with both protocols, and nobody without a certificate`()
+    @Test func `serves HTTP/1.1 and HTTP/2 over TLS, and rejects clients without a certificate`()
       async throws
     {
       let certificates = try await Certificates()
@@ -264,8 +264,8 @@ extension Conformance {
         let url = cluster.clientURL(0)
         let curl = try cluster.curl()
         for (flag, version) in [("--http1.1", "1.1"), ("--http2", "2")] {
-          let answer = try await curl.run([flag, "-w", "%{http_version}", "\(url)/readyz"])
-          #expect(answer.output == "ok\n\(version)")
+          let response = try await curl.run([flag, "-w", "%{http_version}", "\(url)/readyz"])
+          #expect(response.output == "ok\n\(version)")
         }
         let stranger = try await Program.curl.get().run([
           "--silent", "--cacert", certificates.authority(.client), "\(url)/readyz",

@@ -6,14 +6,16 @@ import NodeAgentCore
 import Testing
 
 extension Conformance {
-  /// `keelson up`, `status` and `down`: everything that runs is found through the cluster's folder.
+  /// Tests `keelson up`, `status` and `down`. All processes are found through the cluster
+  /// directory.
   @Suite struct `keelson up` {
-    @Test func `shows the demo to its end, and down --purge leaves nothing`() async throws {
+    @Test func `runs the demo to completion, and down --purge leaves nothing behind`() async throws
+    {
       try await UpCluster.with { cluster in
-        let began = Machine.now()
+        let startTime = Machine.now()
         let up = try await cluster.run(["up", "--demo"], within: .seconds(180))
         #expect(up.status == 0, "\(up)")
-        measured("demo", Machine.now() - began)
+        reportDuration("demo", Machine.now() - startTime)
         for line in [
           "deployment.apps/demo created", "deployment.apps/demo configured",
           "replacement is ready on",
@@ -22,7 +24,7 @@ extension Conformance {
         ] {
           #expect(up.output.contains(line), "\(up.output)")
         }
-        // What it says to try works as it stands.
+        // The suggested command works as printed.
         let hint = up.output.split(separator: "ETCDCTL_API=3 ").dropFirst().first
         let shell = try Program.locate("sh", package: "dash").get()
         let tried = try await shell.run(["-c", "ETCDCTL_API=3 \(hint ?? "no hint")"])
@@ -35,11 +37,11 @@ extension Conformance {
         let down = try await cluster.run(["down", "--purge"])
         #expect(down.status == 0, "\(down)")
         #expect(!Files.exists(cluster.path))
-        for process in processes { #expect(try !process.isAlive(boot: HostIdentity.boot())) }
+        for process in processes { #expect(try !process.isAlive(boot: HostIdentity.bootID())) }
       }
     }
 
-    @Test func `a second up goes on with the data, also after a reboot`() async throws {
+    @Test func `a second up keeps the data, even after a reboot`() async throws {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up"])
         let put = try await cluster.etcdctl(as: "root").run(["put", "kept", "value"])
@@ -47,7 +49,7 @@ extension Conformance {
         let before = try cluster.processes()
         try await cluster.expectSuccess(["up"])
         #expect(try cluster.processes() == before)
-        // As the power goes: nobody ends in order, and the files that name processes are stale.
+        // Simulate a power loss: no process shuts down cleanly, and the PID files are stale.
         try await cluster.killAll()
         let status = try await cluster.run(["status"])
         #expect(status.status == 1)
@@ -61,16 +63,16 @@ extension Conformance {
       }
     }
 
-    @Test func `what dies is started again, and a lost supervisor's processes are taken over`()
+    @Test func `dead processes are restarted, and a new supervisor adopts the running ones`()
       async throws
     {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up"])
-        let boot = try HostIdentity.boot()
-        let first = try cluster.named()
+        let boot = try HostIdentity.bootID()
+        let first = try cluster.processesByName()
         for name in ["s2", "n1"] { try Process(pid: #require(first[name]).pid).signal(.kill) }
         try await eventually("both are started again", within: .seconds(20)) { () -> Bool? in
-          let now = try cluster.named()
+          let now = try cluster.processesByName()
           for name in ["s2", "n1"] {
             guard let process = now[name], process != first[name],
               try process.isAlive(boot: boot)
@@ -78,28 +80,28 @@ extension Conformance {
           }
           return try await cluster.run(["status"]).status == 0 ? true : nil
         }
-        let second = try cluster.named()
+        let second = try cluster.processesByName()
         let supervisor = try #require(second["supervise"])
         try Process(pid: supervisor.pid).signal(.kill)
-        // A killed process dies when it next gets a processor; `up` would still find it.
+        // A killed process exits only when it is next scheduled, so `up` could still find it.
         try await eventually("the supervisor is dead") {
           try supervisor.isAlive(boot: boot) ? nil : true
         }
         try await cluster.expectSuccess(["up"])
-        let third = try cluster.named()
+        let third = try cluster.processesByName()
         #expect(third["supervise"] != second["supervise"])
         for name in ["s1", "s2", "s3", "n1"] { #expect(third[name] == second[name]) }
-        // Taken over, not only left alone: it is started again after its end.
+        // An adopted process is also restarted when it exits.
         try Process(pid: #require(third["n1"]).pid).signal(.kill)
         try await eventually("the adopted agent is started again", within: .seconds(20)) {
-          try cluster.named()["n1"] != third["n1"] ? true : nil
+          try cluster.processesByName()["n1"] != third["n1"] ? true : nil
         }
       }
     }
 
-    @Test func `ports that are taken give way to free ones, which are remembered`() async throws {
+    @Test func `ports that are in use are replaced by free ones, which are saved`() async throws {
       try await UpCluster.with { cluster in
-        // Held by this test, or by another program already: taken either way.
+        // The port is in use either way: by this test, or already by another program.
         let holder = try? ListeningSocket(port: 12_379)
         let up = try await cluster.run(["up", "--members", "1"], within: .seconds(60))
         #expect(up.status == 0, "\(up)")
@@ -112,7 +114,7 @@ extension Conformance {
       }
     }
 
-    @Test func `a node's certificate opens its own keys only`() async throws {
+    @Test func `a node's certificate grants access only to its own keys`() async throws {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up", "--members", "1", "--nodes", "2"])
         let node = try cluster.etcdctl(asNode: "n1")
@@ -125,7 +127,9 @@ extension Conformance {
       }
     }
 
-    @Test func `a component's certificate opens its own kinds and elections only`() async throws {
+    @Test func `a component's certificate grants access only to its own kinds and elections`()
+      async throws
+    {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up", "--members", "1"])
         let scheduler = try cluster.etcdctl(as: "scheduler-1")
@@ -154,19 +158,19 @@ extension Conformance {
       let setpriv = try Program.locate("setpriv", package: "util-linux").get()
       let install = try Program.locate("install", package: "coreutils").get()
       guard Machine.userID == 0 else {
-        // Then every other test here runs without root.
+        // In this case, every other test here also runs without root.
         return try await UpCluster.with { try await $0.expectSuccess(["up", "--members", "1"]) }
       }
-      try await UpCluster.with(as: { keelson, folder in
-        // A user that owns nothing but this folder, and may not read the build's.
-        try Files.setMode(folder.path, 0o755)
-        let home = "\(folder.path)/home"
-        let made = try await install.run(["-d", "-o", "65534", "-m", "755", home])
-        #expect(made.status == 0, "\(made)")
-        let copied = try await install.run(["-m", "755", keelson.path, "\(folder.path)/keelson"])
+      try await UpCluster.with(as: { keelson, directory in
+        // Use a user who owns only this directory, and who cannot read the build directory.
+        try Files.setMode(directory.path, 0o755)
+        let home = "\(directory.path)/home"
+        let created = try await install.run(["-d", "-o", "65534", "-m", "755", home])
+        #expect(created.status == 0, "\(created)")
+        let copied = try await install.run(["-m", "755", keelson.path, "\(directory.path)/keelson"])
         #expect(copied.status == 0, "\(copied)")
         return setpriv.with([
-          "--reuid=65534", "--regid=65534", "--clear-groups", "\(folder.path)/keelson",
+          "--reuid=65534", "--regid=65534", "--clear-groups", "\(directory.path)/keelson",
         ])
       }) { cluster in
         try await cluster.expectSuccess(["up", "--members", "1"])
@@ -178,13 +182,13 @@ extension Conformance {
             containers:
             - {name: a, image: none, command: [sleep, "60"], resources: {limits: {memory: 64Mi}}}
           """
-        let applied = try await cluster.administer(["apply", "-f", "-"], input: pod)
+        let applied = try await cluster.runObjectCommand(["apply", "-f", "-"], input: pod)
         #expect(applied.output == "pod/a created\n", "\(applied)")
         try await eventually("the pod runs", within: .seconds(20)) { () -> Bool? in
-          let shown = try await cluster.administer(["get", "pod", "a"])
+          let shown = try await cluster.runObjectCommand(["get", "pod", "a"])
           return shown.output.contains("1/1     Running") ? true : nil
         }
-        // The node says which limits it does not keep.
+        // The node reports which limits it does not enforce.
         let node = try await cluster.etcdctl(as: "root").run(
           ["get", "/nodes/n1/actual/node", "--print-value-only"])
         let isolation = try JSONValue(parsing: Bytes(node.output))["isolation"]
@@ -193,7 +197,7 @@ extension Conformance {
       }
     }
 
-    @Test func `refuses what it cannot do, and says so`() async throws {
+    @Test func `rejects invalid requests with an error message`() async throws {
       try await UpCluster.with { cluster in
         let even = try await cluster.run(["up", "--members", "2"])
         #expect(even.status == 2 && even.errors.contains("1, 3 or 5"), "\(even)")
@@ -222,35 +226,35 @@ extension Conformance {
 
       """
 
-    @Test func `idle nothing is read and next to no processor time is used`()
+    @Test func `an idle cluster makes no reads and uses almost no CPU time`()
       async throws
     {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up", "--nodes", "2"])
         let manifest = try cluster.scratch.write("idle.yaml", Self.idleDeployment)
-        let applied = try await cluster.administer(["apply", "-f", manifest])
+        let applied = try await cluster.runObjectCommand(["apply", "-f", manifest])
         #expect(applied.output == "deployment.apps/idle created\n", "\(applied)")
         try await eventually("its pods run", within: .seconds(30)) {
-          let shown = try await cluster.administer(["get", "deploy", "idle", "--no-headers"])
+          let shown = try await cluster.runObjectCommand(["get", "deploy", "idle", "--no-headers"])
           return shown.output.contains("4/4") ? true : nil
         }
         let processes = try cluster.processes()
-        func used() throws -> Duration {
+        func cpuTimeUsed() throws -> Duration {
           try processes.reduce(.zero) { sum, process in
             sum + (try ProcessStatus.read(pid: process.pid)?.cpuTime ?? .zero)
           }
         }
-        // Elections and first reports are over once nothing is written any more.
-        try await cluster.awaitQuiet()
+        // The elections and initial reports are complete once there are no more writes.
+        try await cluster.awaitNoWrites()
         let ranges = try await cluster.rangesServed()
         #expect(ranges.count == 3)
-        let before = try used()
-        let began = Machine.now()
-        // Nothing is waited for: the time itself is what is measured.
-        try await Task.sleep(for: .seconds(Conformance.isWhole ? 60 : 20))
-        let share = (try used() - before) / (Machine.now() - began)
+        let before = try cpuTimeUsed()
+        let startTime = Machine.now()
+        // This sleep is the measurement period, not a wait for a condition.
+        try await Task.sleep(for: .seconds(Conformance.isExhaustive ? 60 : 20))
+        let share = (try cpuTimeUsed() - before) / (Machine.now() - startTime)
         #expect(try await cluster.rangesServed() == ranges)
-        // The counters do count.
+        // Verify that the counters do increase on a read.
         #expect(try await cluster.etcdctl(as: "root").run(["get", "no-such-key"]).status == 0)
         #expect(try await cluster.rangesServed() != ranges)
         #expect(share < 0.03)

@@ -4,8 +4,8 @@ import HTTP
 import Testing
 
 @Suite struct `SPDY frames` {
-  /// Python's zlib compressed the two header blocks, with the dictionary out of kubectl's binary.
-  /// Behind them come a WINDOW_UPDATE, data, a ping and a reset.
+  /// The two header blocks were compressed with Python's zlib, using the dictionary from kubectl's
+  /// binary. They are followed by a WINDOW_UPDATE, data, a ping and a reset.
   private static let sample = [
     "800300010100002d0000000100000000000078f9e3c6a7c202e50e703a2b294a4dcc851625aca9a0",
     "80c652c670211c07000000ffff",
@@ -32,42 +32,42 @@ import Testing
 
   private func bytes(_ hex: String) throws -> Bytes { try #require(Hex.decode(hex)) }
 
-  @Test func `are read however they are cut`() throws {
+  @Test func `frames are parsed however the input is split`() throws {
     for size in [1, 7, .max] {
       #expect(try read(bytes(Self.sample), inPartsOf: size) == Self.frames)
     }
   }
 
-  @Test func `are read as they were written`() throws {
+  @Test func `written frames are parsed back unchanged`() throws {
     var writer = SPDYWriter()
     let frames = [.accept(stream: 2)] + Self.frames
     let written = Bytes(joining: frames.map { writer.encode($0) })
     #expect(try read(written) == frames)
   }
 
-  @Test func `that are broken or too large say how`() throws {
+  @Test func `malformed or oversized frames produce the matching error`() throws {
     var writer = SPDYWriter()
-    let swelling: HeaderFields = ["name": Bytes([UInt8](repeating: 0, count: 1 << 20))]
+    let oversized: HeaderFields = ["name": Bytes([UInt8](repeating: 0, count: 1 << 20))]
     let cases: [(Bytes, SPDYError)] = try [
-      (bytes("8002000600000004"), .otherVersion),
+      (bytes("8002000600000004"), .unsupportedVersion),
       (bytes("8003000100ffffff"), .controlFrameTooLarge),
       (bytes("800300030000000400000001"), .frameTooShort),
-      (writer.encode(.open(stream: 1, swelling, isLast: false)), .compression(.outputTooLarge)),
+      (writer.encode(.open(stream: 1, oversized, isLast: false)), .compression(.outputTooLarge)),
     ]
     for (input, error) in cases { #expect(throws: error) { try read(input) } }
   }
 
-  @Test func `that are damaged at random never trap, and read the same however they are cut`()
+  @Test func `randomly damaged frames never trap, and parse the same however they are split`()
     throws
   {
-    let sound = try bytes(Self.sample).array
+    let valid = try bytes(Self.sample).array
     var random = PRNG(seed: 1)
     for _ in 0..<3_000 {
-      var damaged = sound
+      var damaged = valid
       damaged[random.below(damaged.count)] = UInt8(random.below(256 as Int))
-      let whole = try? read(Bytes(damaged))
+      let complete = try? read(Bytes(damaged))
       let cut = try? read(Bytes(damaged), inPartsOf: 1 + random.below(9))
-      #expect(whole == cut)
+      #expect(complete == cut)
     }
   }
 }

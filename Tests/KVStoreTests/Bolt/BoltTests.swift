@@ -2,8 +2,8 @@ import Base
 import KVStore
 import Testing
 
-/// That etcd reads these files, and that its own are read, is shown by `Tests/EndToEnd/store`.
-@Suite struct `Files of bbolt` {
+/// `Tests/EndToEnd/store` tests interoperability with etcd in both directions.
+@Suite struct `bbolt files` {
   private typealias Buckets = [(name: Bytes, entries: [BoltEntry])]
 
   private func buckets(entries count: Int, _ random: inout PRNG) -> Buckets {
@@ -18,11 +18,11 @@ import Testing
   private func file(of buckets: Buckets) -> Bytes {
     var plan = BoltPlan()
     for bucket in buckets {
-      plan.begin(bucket: bucket.name)
+      plan.start(bucket: bucket.name)
       for entry in bucket.entries { plan.add(entry) }
     }
     var (writer, buffer) = (BoltWriter(plan), ByteBuffer())
-    writer.begin(into: &buffer)
+    writer.start(into: &buffer)
     for entry in buckets.flatMap(\.entries) { writer.add(entry, into: &buffer) }
     writer.finish(into: &buffer)
     #expect(UInt64(buffer.count) == writer.size)
@@ -42,9 +42,9 @@ import Testing
     return buckets
   }
 
-  /// The most make a tree of three levels.
+  /// The largest count produces a tree of three levels.
   @Test(arguments: [0, 1, 20, 8_000])
-  func `are read back as they were written`(count: Int) throws {
+  func `a written file is read back unchanged`(count: Int) throws {
     var random = PRNG(seed: UInt64(count))
     let written = buckets(entries: count, &random)
     let found = try read(file(of: written))
@@ -52,28 +52,28 @@ import Testing
     #expect(found.map(\.entries) == written.map(\.entries))
   }
 
-  @Test func `that are cut short, or are none, are refused`() {
+  @Test func `truncated files and files of other formats are rejected`() {
     var random = PRNG(seed: 1)
-    let whole = file(of: buckets(entries: 200, &random))
-    for length in stride(from: 0, to: whole.count, by: 4096) {
-      #expect(throws: BoltError.self) { try read(whole.prefix(length)) }
+    let original = file(of: buckets(entries: 200, &random))
+    for length in stride(from: 0, to: original.count, by: 4096) {
+      #expect(throws: BoltError.self) { try read(original.prefix(length)) }
     }
     #expect(throws: BoltError.notBolt) { try read(Bytes(Array(repeating: 7, count: 1 << 16))) }
   }
 
-  @Test func `that are damaged trap nobody`() {
+  @Test func `damaged files never trap`() {
     var random = PRNG(seed: 2)
-    let whole = file(of: buckets(entries: 60, &random)).array
-    var refused = 0
+    let original = file(of: buckets(entries: 60, &random)).array
+    var rejected = 0
     for _ in 0..<3_000 {
-      var damaged = whole
+      var damaged = original
       for _ in 0...random.below(6) {
-        // What says where things are stands at the start of a page.
-        let place = 4096 * random.below(whole.count / 4096) + random.below(96)
-        damaged[place] = UInt8(truncatingIfNeeded: random.next())
+        // The structural fields are at the start of a page.
+        let offset = 4096 * random.below(original.count / 4096) + random.below(96)
+        damaged[offset] = UInt8(truncatingIfNeeded: random.next())
       }
-      if (try? read(Bytes(damaged))) == nil { refused += 1 }
+      if (try? read(Bytes(damaged))) == nil { rejected += 1 }
     }
-    #expect(refused > 100)
+    #expect(rejected > 100)
   }
 }

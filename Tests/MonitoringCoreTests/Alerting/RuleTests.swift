@@ -4,29 +4,30 @@ import MonitoringCore
 import Testing
 
 @Suite struct `A rule` {
-  @Test func `fires after its time, and keeps firing through a dip`() throws {
+  @Test func `an alert fires after its for duration and honors keep_firing_for`() throws {
     let rig = try RulerRig(rules: "{alert: Busy, expr: load > 1, for: 3s, keep_firing_for: 4s}")
-    try rig.pass(3, load: ["a": 2, "b": 2])
+    try rig.advance(3, load: ["a": 2, "b": 2])
     #expect(try rig.values(of: "ALERTS{alertstate='pending'}") == [1, 1])
-    try rig.pass(2, load: ["a": 2, "b": 0])
+    try rig.advance(2, load: ["a": 2, "b": 0])
     #expect(try rig.values(of: "ALERTS") == [1])
-    try rig.pass(3, load: ["a": 0])
-    try rig.pass(1, load: ["a": 2])
-    try rig.pass(10, load: ["a": 0])
-    #expect(rig.news == ["4: a firing", "14: a resolved"])
+    try rig.advance(3, load: ["a": 0])
+    try rig.advance(1, load: ["a": 2])
+    try rig.advance(10, load: ["a": 0])
+    #expect(rig.postSummaries == ["4: a firing", "14: a resolved"])
     #expect(try rig.values(of: "ALERTS") == [])
   }
 
-  @Test func `sees what the one before has just recorded, and ends its series when removed`() throws
+  @Test func `a rule sees the previous rule's output, and its series end when it is removed`()
+    throws
   {
     let first = "{record: double, expr: load * 2, labels: {unit: x}}"
     let rig = try RulerRig(rules: first + ", {record: more, expr: double + 1}")
-    try rig.pass(1, load: ["a": 1])
-    try rig.pass(1, load: ["a": 5])
+    try rig.advance(1, load: ["a": 1])
+    try rig.advance(1, load: ["a": 5])
     #expect(try rig.values(of: "{unit='x'}") == [10, 11])
     try rig.apply(rules: first)
     #expect(try rig.values(of: "{unit='x'}") == [10])
-    try rig.take(.rules([]))
+    try rig.handle(.rules([]))
     #expect(try rig.values(of: "{unit='x'}") == [])
   }
 
@@ -39,25 +40,27 @@ import Testing
     ("{record: a-b, expr: 1}", "not a valid metric name"), ("{expr: 1}", "exactly one of"),
     ("{record: a, expr: load, labels: {host: same}}", "same labelset"),
   ])
-  func `that is wrong is told once and stops no other`(rule: String, words: String) throws {
+  func `an invalid rule is reported once and does not block other rules`(
+    rule: String, message: String
+  ) throws {
     let rig = try RulerRig(rules: rule + ", {alert: Busy, expr: load > 1}")
-    try rig.pass(5, load: ["a": 2, "b": 0])
-    #expect(rig.complaints.map { $0.contains(words) } == [true], "\(rig.complaints)")
-    #expect(rig.news == ["1: a firing"])
+    try rig.advance(5, load: ["a": 2, "b": 0])
+    #expect(rig.reportedErrors.map { $0.contains(message) } == [true], "\(rig.reportedErrors)")
+    #expect(rig.postSummaries == ["1: a firing"])
     let rules = rig.ruler.rulesPage(type: nil)["groups"]?[0]?["rules"]?.array
     #expect(rules?.map { $0["health"]?.string } == ["err", "ok"])
   }
 
-  @Test func `keeps its alerts through edits, and resolves them when it is removed`() throws {
+  @Test func `a rule keeps its alerts across edits and resolves them when it is removed`() throws {
     let rig = try RulerRig()
     for rules in ["{alert: Busy, expr: 'load >'}", "{alert: Busy, expr: load > 0}", ""] {
-      try rig.pass(2, load: ["a": 2])
+      try rig.advance(2, load: ["a": 2])
       try rig.apply(rules: rules)
     }
-    #expect(rig.news == ["1: a firing", "6: a resolved"])
+    #expect(rig.postSummaries == ["1: a firing", "6: a resolved"])
   }
 
-  @Test func `survives any template`() throws {
+  @Test func `random templates do not crash the evaluation`() throws {
     let parts = """
       {{ {{ {{- }} }} -}} }}{{end}} }}{{else}} if with range $labels $value $a $ . .Labels.host := = \
       , | ( ) ).Value "%5.2f%" "load" 1 -1e300 printf query first index humanizeDuration and /* */ "
@@ -65,16 +68,16 @@ import Testing
     var random = PRNG(seed: 1)
     var accepted = 0
     for _ in 0..<2000 {
-      let words = (0...random.below(5)).map { (_: Int) in parts[random.below(parts.count)] }
-      let template = "{{ \(words.joined(separator: " ")) }}"
+      let message = (0...random.below(5)).map { (_: Int) in parts[random.below(parts.count)] }
+      let template = "{{ \(message.joined(separator: " ")) }}"
       let rig = try RulerRig(rules: "{alert: A, expr: 1, annotations: {a: '\(template)'}}")
-      #expect(rig.posts.count + rig.complaints.count == 1, "\(template)")
+      #expect(rig.posts.count + rig.reportedErrors.count == 1, "\(template)")
       accepted += rig.posts.count
     }
     #expect(accepted > 200)
   }
 
-  @Test func `fires although its template is beyond the limits`() throws {
+  @Test func `an alert fires even if its template exceeds the limits`() throws {
     let doubling = "{{ $a := `x` }}" + String(repeating: "{{ $a = print $a $a }}", count: 60)
     let rig = try RulerRig(rules: "{alert: A, expr: 1, annotations: {a: '\(doubling)'}}")
     #expect(

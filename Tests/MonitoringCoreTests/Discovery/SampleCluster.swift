@@ -2,7 +2,8 @@ import Base
 import JSON
 import MonitoringCore
 
-/// The pod `shop/web-1` behind the Service `shop/web`, and whatever a test adds.
+/// A test cluster with the pod `shop/web-1` behind the Service `shop/web`. Tests can add more
+/// objects.
 struct SampleCluster {
   var collections: [String: [JSONValue]] = [:]
 
@@ -34,7 +35,9 @@ struct SampleCluster {
     try addEndpoint("fd00::5", family: "IPv6")
   }
 
-  var discovery: Discovery { Discovery(ClusterObjects(collections), interval: .seconds(30)) }
+  var discovery: TargetDiscovery {
+    TargetDiscovery(ClusterObjects(collections), interval: .seconds(30))
+  }
 
   mutating func add(_ collection: ClusterObjects.Collection, _ yaml: String) throws {
     collections[collection.rawValue, default: []] += try YAMLDocument.documents(in: Bytes(yaml))

@@ -6,12 +6,13 @@ import Testing
 
 @testable import MonitoringCore
 
-/// Keelson expands templates, and `promtool test rules` judges whether Prometheus gets the same.
-@Suite struct `Rules beside Prometheus` {
+/// Keelson expands templates, and `promtool test rules` verifies that Prometheus produces the same
+/// text.
+@Suite struct `Rules compared with Prometheus` {
   @Test(arguments: [
     0, 0.125, -0.000_012_345, 2.5, 59.9996, 999_999.5, 1_709_251_200.25, .nan, .infinity,
   ])
-  func `templates give the same texts`(value: Double) throws {
+  func `templates expand to the same text as in Prometheus`(value: Double) throws {
     let templates = #"""
       {{ $value }} {{ .Value | humanize }} {{ humanize1024 $value }} {{ humanize "1500" }}
       {{ humanizeDuration $value }} {{ humanizePercentage $value }} {{ humanizeTimestamp $value }}
@@ -31,21 +32,21 @@ import Testing
     try compare(templates.split(separator: "\n").map(String.init), value: value)
   }
 
-  /// `KEELSON_RULES` names another folder, of rule files or PrometheusRules.
-  @Test func `those of Ceph are read, and their templates give the same texts`() throws {
+  /// Set `KEELSON_RULES` to use another directory of rule files or PrometheusRules.
+  @Test func `Ceph's rules are parsed, and their templates expand as in Prometheus`() throws {
     let path = ProcessInfo.processInfo.environment["KEELSON_RULES"] ?? "/etc/prometheus/ceph"
-    let folder = try installed(path, by: "ceph-prometheus-alerts")
-    var (rules, mistakes) = ([Rule](), [JSONFieldError]())
+    let directory = try installed(path, by: "ceph-prometheus-alerts")
+    var (rules, errors) = ([MonitoringRule](), [JSONFieldError]())
     for file in try FileManager.default.contentsOfDirectory(
-      at: folder, includingPropertiesForKeys: nil)
+      at: directory, includingPropertiesForKeys: nil)
     {
       for document in try YAMLDocument.documents(in: contents(of: file)).map(\.value) {
         let object: JSONValue = ["spec": document["spec"] ?? document]
-        rules += RuleGroup.groups(in: object, mistakes: &mistakes).flatMap(\.rules)
+        rules += RuleGroup.groups(in: object, errors: &errors).flatMap(\.rules)
       }
     }
-    for case .failure(let mistake) in rules.map(\.compiled) { mistakes.append(mistake) }
-    #expect(mistakes == [] && rules.count > 50)
+    for case .failure(let mistake) in rules.map(\.compiled) { errors.append(mistake) }
+    #expect(errors == [] && rules.count > 50)
     let templates = Set(
       rules.flatMap(\.annotations.pairs).map(\.value).filter { $0.contains("{{") })
     print("\(rules.count) rules, \(templates.count) templates")
@@ -55,7 +56,7 @@ import Testing
   private func compare(_ templates: [String], value: Double) throws {
     let labels: Labels = ["__name__": "m", "job": "api", "instance": "a.example:80"]
     var source = [TimeSeries(labels: labels, samples: [Sample(time: 0, value: value)])]
-    // Ceph's templates ask which of its daemons are down.
+    // Ceph's templates query which Ceph daemons are down.
     for name in Set(templates.joined().matches(of: /ceph_\w+/).map { String($0.0) }) {
       let daemon: Labels = ["__name__": name, "ceph_daemon": "osd.1", "hostname": "a"]
       source.append(TimeSeries(labels: daemon, samples: [Sample(time: 0, value: 0)]))
@@ -82,12 +83,12 @@ import Testing
   }
 
   private func runPromtool(_ rules: [JSONValue], _ test: JSONValue) throws {
-    let folder = try ScratchFolder()
-    defer { withExtendedLifetime(folder) {} }
+    let directory = try ScratchDirectory()
+    defer { withExtendedLifetime(directory) {} }
     let groups: JSONValue = ["groups": [["name": "all", "rules": .array(rules)]]]
-    let path = try folder.write(Bytes(groups.text()), to: "rules.yml")
+    let path = try directory.write(Bytes(groups.text()), to: "rules.yml")
     let tests: JSONValue = ["rule_files": [.string(path)], "tests": [test]]
-    let arguments = ["test", "rules", try folder.write(Bytes(tests.text()), to: "tests.yml")]
+    let arguments = ["test", "rules", try directory.write(Bytes(tests.text()), to: "tests.yml")]
     _ = try output(of: prometheusProgram("promtool"), arguments)
   }
 }

@@ -40,7 +40,7 @@ import Testing
     - {kind: Service, metadata: {name: web, namespace: b}, spec: {type: ExternalName, externalName: x}}
     """
 
-  @Test func `objects become records, with the API's defaults`() throws {
+  @Test func `objects are converted to records with the API's defaults`() throws {
     var service = ServiceRecord(
       clusterIPs: [try #require(IPAddress("10.96.0.5"))],
       ports: [
@@ -72,8 +72,9 @@ import Testing
     #expect(try TableFile.records(in: file) == expected)
   }
 
-  /// Stores hold these bytes, so they must stay. They are written by hand from the format's rules.
-  @Test func `keys and values have their documented form`() throws {
+  /// These bytes are persisted in stores and must not change. They are written by hand from the
+  /// format's rules.
+  @Test func `keys and values are encoded in the documented format`() throws {
     let port = NamedPort(name: "p", transport: .udp, number: 300)
     let address = IPAddress(.v4, bits: 9)
     var service = ServiceRecord(clusterIPs: [address], ports: [port])
@@ -119,7 +120,7 @@ import Testing
       #expect(record.key.bytes == key && NetworkKey(key) == record.key)
       #expect(record.value?.array == value)
       #expect(try NetworkChange(key: record.key, value: Bytes(value)) == record)
-      // A later release writes the empty fields too, and its own behind them.
+      // A later release also writes the empty fields, followed by its new fields.
       #expect(
         try NetworkChange(key: record.key, value: Bytes(value + [0, 0, 0, 0, 0, 0, 0, 42]))
           == record)
@@ -139,7 +140,7 @@ import Testing
     ("externalIPs: [192.0.2.8]", "nonsense", "[]", "[192.0.2.8, fd00::8]"),
     ("", "", "[192.0.2.8, fd00::8]", "[]"),
   ])
-  func `source ranges restrict a balancer's addresses of both families`(
+  func `source ranges restrict a load balancer's addresses of both IP families`(
     spec: String, annotation: String, open: String, restricted: String
   ) throws {
     let text = """
@@ -157,9 +158,9 @@ import Testing
     #expect(found == [open, restricted])
   }
 
-  @Test func `damaged input is refused, or gives a record that survives encoding`() throws {
+  @Test func `corrupted input is rejected or yields a record that round-trips`() throws {
     var random = PRNG(seed: 1)
-    func damaged(_ bytes: Bytes) -> Bytes {
+    func corrupted(_ bytes: Bytes) -> Bytes {
       var bytes = bytes.array
       for _ in 0...random.below(3) { bytes[random.below(bytes.count)] ^= 1 << random.below(8) }
       return Bytes(bytes)
@@ -168,22 +169,22 @@ import Testing
     for record in records {
       let value = try #require(record.value)
       for length in 0..<value.count {
-        // Only the value that an earlier release would have written may be read.
+        // A truncated value may decode only if an earlier release would have written it.
         let shorter = try? NetworkChange(key: record.key, value: value.prefix(length))
         #expect(shorter == nil || shorter?.value == value.prefix(length))
       }
       records += (0..<1000).compactMap { _ in
-        let key = NetworkKey(damaged(record.key.bytes)) ?? record.key
-        return try? NetworkChange(key: key, value: damaged(value))
+        let key = NetworkKey(corrupted(record.key.bytes)) ?? record.key
+        return try? NetworkChange(key: key, value: corrupted(value))
       }
     }
-    for _ in 0..<300 { records += (try? TableFile.records(in: damaged(file))) ?? [] }
+    for _ in 0..<300 { records += (try? TableFile.records(in: corrupted(file))) ?? [] }
     for record in records {
       #expect(try NetworkChange(key: record.key, value: record.value ?? Bytes()) == record)
     }
   }
 
-  @Test func `a mistake in a table file is named`() {
+  @Test func `an error in a table file is reported with its location`() {
     let service = "kind: Service\nmetadata: {name: a}\n"
     let cases = [
       ("a: [", "line "), ("kind: Pod\nmetadata: {name: a}", "object 1 (Pod/a): the kind must be"),
@@ -193,7 +194,7 @@ import Testing
       (file.text + "\n---\n" + file.text, "object 6 (Service/web): duplicate object"),
     ]
     for (text, words) in cases {
-      let mistake = #expect(throws: TableFile.Mistake.self) {
+      let mistake = #expect(throws: TableFile.ParseError.self) {
         try TableFile.records(in: Bytes(text))
       }
       #expect(mistake?.description.contains(words) == true, "\(text)")

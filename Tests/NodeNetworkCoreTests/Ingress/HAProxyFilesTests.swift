@@ -6,24 +6,26 @@ import Objects
 import Testing
 
 @Suite struct `The files of haproxy` {
-  /// Returns the texts that a node writes for a stored record, by the names of their files.
+  /// Returns the files that a node writes for a stored record, by file name.
   private func files(host: String = "a.test", path: String = "/", service: String = "web")
     -> [String: String]
   {
     let backend = IngressRoute.Backend(
       service: ServiceName(namespace: "shop", name: service), port: "")
-    var stored = IngressRecord(seniority: 1, routes: [.init(host: host, .exact(path), to: backend)])
+    var stored = IngressRecord(
+      createRevision: 1, routes: [.init(host: host, .exact(path), to: backend)])
     stored.certificates = [.init(secret: "tls", hosts: [host], chain: "", key: "")]
     let record = IngressRecord(.object(stored.json))
     var faults: [String: [IngressFault]] = [:]
     let table = RouteTable(
-      ["shop.web": record], verdicts: [record.certificates[0]: .usable(file: "a.pem")],
+      ["shop.web": record], certificateStatuses: [record.certificates[0]: .usable(file: "a.pem")],
       faults: &faults)
     let all = HAProxyFiles(table, endpoints: [:], hasIPv6: true, clusterRanges: []).all
     return Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0.text) })
   }
 
-  @Test func `any path is one Lua string, and changes no configuration`() throws {
+  @Test func `any path is encoded as one Lua string, and does not change the configuration`() throws
+  {
     func delimiters(_ files: [String: String]) throws -> [UInt8] {
       try #require(files["data.lua"]).utf8.filter { $0 < 0x20 || $0 == UInt8(ascii: "\"") }
     }
@@ -38,7 +40,7 @@ import Testing
   }
 
   @Test(arguments: ["odd name", "odd\nname", "odd;name", "[odd]", "${odd}", "!odd", "odd.*"])
-  func `a name that the API would have refused reaches no file`(name: String) {
+  func `a name that the API would have rejected is not written to any file`(name: String) {
     #expect(files(host: "odd").values.contains { $0.contains("odd") })
     for written in [files(host: name), files(service: name)] {
       #expect(!written.values.contains { $0.contains("odd") })

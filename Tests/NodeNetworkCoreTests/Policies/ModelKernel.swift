@@ -2,7 +2,8 @@ import Base
 import Netlink
 import Testing
 
-/// An nftables table as a value. It refuses what the kernel refuses, and runs packets through.
+/// A model of an nftables table. It rejects the changes that the kernel rejects, and evaluates
+/// packets.
 struct ModelKernel {
   private(set) var sets: [String: Set<NFTElement>] = [:]
   private var chains: [String: [NFTRule]] = [:]
@@ -20,16 +21,16 @@ struct ModelKernel {
     func element(_ fields: [NFTField]) -> NFTElement {
       NFTElement(
         fields.reduce(NFTTuple()) {
-          $1 == .destinationPort ? $0.and(port: target.port) : $0.and(address($1))
+          $1 == .destinationPort ? $0.appending(port: target.port) : $0.appending(address($1))
         })
     }
   }
 
   mutating func commit(_ changes: [NFTChange]) {
-    for change in changes where !make(change) { Issue.record("the kernel refuses \(change)") }
+    for change in changes where !apply(change) { Issue.record("the kernel refuses \(change)") }
   }
 
-  private mutating func make(_ change: NFTChange) -> Bool {
+  private mutating func apply(_ change: NFTChange) -> Bool {
     switch change {
     case .addTable, .deleteTable: false
     case .addSet(let set): sets.updateValue([], forKey: set.name) == nil
@@ -43,7 +44,7 @@ struct ModelKernel {
     }
   }
 
-  /// Tells whether a chain accepts the packet. Returns nil if it leaves that to its caller.
+  /// Returns whether a chain accepts the packet, or nil if it returns to the calling chain.
   func run(_ packet: Packet, through chain: String) -> Bool? {
     for rule in chains[chain] ?? [] where rule.dropLast().allSatisfy({ matches($0, packet) }) {
       switch rule.last {
@@ -64,7 +65,7 @@ struct ModelKernel {
     case .transport(let transport): packet.transport == transport
     case .destinationPort(let port): packet.target.port == port
     case .destinationPorts(let ports): ports.contains(packet.target.port)
-    case .found(let fields, let set): sets[set.name]?.contains(packet.element(fields)) == true
+    case .isMember(let fields, let set): sets[set.name]?.contains(packet.element(fields)) == true
     default: false
     }
   }

@@ -7,24 +7,26 @@ import Testing
 
 @testable import NodeNetworkCore
 
-@Suite struct `A table of network policies` {
+@Suite struct `PolicyTable` {
   @Test(arguments: IPFamily.allCases)
-  func `agrees with the judge after every change, and leaves nothing behind`(family: IPFamily) {
-    var verdicts: [Bool: Int] = [:]
+  func `the table matches the policy evaluator after every change and leaks no elements`(
+    family: IPFamily
+  ) {
+    var outcomes: [Bool: Int] = [:]
     for seed in 1...10 as ClosedRange<UInt64> {
-      var story = Story(family, seed: seed)
+      var scenario = PolicyScenario(family, seed: seed)
       for _ in 0..<60 {
-        story.change()
-        for _ in 0..<20 { verdicts[story.tryConnection(), default: 0] += 1 }
+        scenario.change()
+        for _ in 0..<20 { outcomes[scenario.tryConnection(), default: 0] += 1 }
       }
-      story.removePolicies()
-      #expect(story.table.isEmpty && story.table.elements.isEmpty)
-      #expect(story.kernel.sets.values.allSatisfy { $0.isEmpty })
+      scenario.removePolicies()
+      #expect(scenario.table.isEmpty && scenario.table.elements.isEmpty)
+      #expect(scenario.kernel.sets.values.allSatisfy { $0.isEmpty })
     }
-    #expect(verdicts[true, default: 0] > 500 && verdicts[false, default: 0] > 500)
+    #expect(outcomes[true, default: 0] > 500 && outcomes[false, default: 0] > 500)
   }
 
-  @Test func `keeps long names apart and within the kernel's limit`() {
+  @Test func `long policy names map to distinct names within the kernel's limit`() {
     let names = ["a", "b"].map { last in
       let name = String(repeating: "n", count: 252) + last
       let policy = NetworkPolicy(namespace: String(name.prefix(63)), name: name, spec: [:])
@@ -33,23 +35,23 @@ import Testing
     #expect(names[0] != names[1] && names[0].count < 256)
   }
 
-  @Test func `keeps policies apart whose long names have the same checksum`() {
+  @Test func `policies whose long names have the same checksum get distinct names`() {
     var table = PolicyTable(family: .v4)
     let names = ["vrsvxkqp", "edknxurb"].map { String(repeating: "p", count: 120) + $0 }
     #expect(PolicyRules.shortName(names[0]) == PolicyRules.shortName(names[1]))
     for name in names {
       let spec: JSONValue = ["podSelector": [:], "ingress": [["from": [["podSelector": [:]]]]]]
       let policy = NetworkPolicy(namespace: "x", name: name, spec: spec)
-      table.take(.policy(namespace: "x", name: name, policy))
+      table.apply(.policy(namespace: "x", name: name, policy))
     }
     let pod = PolicyPod(
-      namespace: "x", addresses: [Story.address(0, .v4)], labels: [:], ports: [])
+      namespace: "x", addresses: [PolicyScenario.address(0, .v4)], labels: [:], ports: [])
     table.put(pod, in: "x", from: .agent(uid: "u"))
     _ = table.takeChanges()
     #expect(Set(table.layout.sets.map(\.name)).count { $0.hasPrefix("np/x/") } == 4)
   }
 
-  @Test func `a part that cannot be read allows nothing`() {
+  @Test func `an invalid part of a policy allows nothing`() {
     let rule: JSONValue = [
       "from": [["ipBlock": ["cidr": "10.0.0.0/8", "except": ["::/9"]]], [:]],
       "ports": [["port": 90, "endPort": 80], ["port": 70000], ["protocol": "ICMP"]],
@@ -59,8 +61,8 @@ import Testing
   }
 }
 
-/// Random changes of policies, namespaces and pods. The pods of even numbers run on this node.
-private struct Story {
+/// Random changes to policies, namespaces and pods. Even-numbered pods run on this node.
+private struct PolicyScenario {
   private(set) var table: PolicyTable
   private(set) var kernel = ModelKernel()
   private let seed: UInt64
@@ -93,12 +95,13 @@ private struct Story {
 
   mutating func removePolicies() {
     for policy in policies.values {
-      table.take(.policy(namespace: policy.namespace, name: policy.name, nil))
+      table.apply(.policy(namespace: policy.namespace, name: policy.name, nil))
     }
     kernel.commit(table.takeChanges())
   }
 
-  /// Compares the kernel with the judge at one end of a connection, and returns the verdict.
+  /// Compares the kernel with the policy evaluator at one end of a connection, and returns the
+  /// result.
   mutating func tryConnection() -> Bool {
     let (client, server) = (random.below(Self.count), random.below(Self.count))
     let (direction, family) = (pick(NetworkPolicy.Direction.allCases), table.family)
@@ -106,35 +109,35 @@ private struct Story {
       source: Self.address(client, family),
       target: IPEndpoint(Self.address(server, family), port: pick([80, 81, 82, 83])),
       transport: pick([.tcp, .tcp, .udp]))
-    let verdict = NetworkPolicyEvaluator(Array(policies.values), namespaces: namespaces).verdict(
+    let decision = NetworkPolicyEvaluator(Array(policies.values), namespaces: namespaces).evaluate(
       direction, from: .init(packet.source, of: pods[client]),
       to: .init(packet.target.address, of: pods[server]), packet.transport, port: packet.target.port
     )
-    let isOwn = (direction == .egress ? client : server).isMultiple(of: 2)
+    let isLocal = (direction == .egress ? client : server).isMultiple(of: 2)
     let isDropped =
       kernel.run(packet, through: direction == .egress ? "leaving" : "entering") == false
-    let isDenied = if case .denied = verdict { isOwn } else { false }
+    let isDenied = if case .denied = decision { isLocal } else { false }
     #expect(isDropped == isDenied, "seed \(seed): \(direction) of \(packet)")
     return isDropped
   }
 
   private mutating func changeOne(_ number: Int) {
     let (namespace, name) = (number < 3 ? "x" : "y", "\(number)")
-    let (labels, isGone) = (["colour": pick(["red", "blue"])], random.chance(Ratio(1, in: 5)))
+    let (labels, isDeleted) = (["colour": pick(["red", "blue"])], random.chance(Ratio(1, in: 5)))
     switch pick(["namespace", "policy", "pod", "pod"]) {
     case "namespace":
-      namespaces[namespace] = isGone ? nil : labels
-      table.take(.namespace(namespace, labels: namespaces[namespace]))
+      namespaces[namespace] = isDeleted ? nil : labels
+      table.apply(.namespace(namespace, labels: namespaces[namespace]))
     case "policy":
       policies[number] =
-        isGone ? nil : NetworkPolicy(namespace: namespace, name: name, spec: spec())
-      table.take(.policy(namespace: namespace, name: name, policies[number]))
+        isDeleted ? nil : NetworkPolicy(namespace: namespace, name: name, spec: spec())
+      table.apply(.policy(namespace: namespace, name: name, policies[number]))
     default:
       let pod = PolicyPod(
         namespace: namespace, addresses: IPFamily.allCases.map { Self.address(number, $0) },
         labels: labels, ports: [NamedPort(name: "web", transport: .tcp, number: pick([80, 83]))])
-      pods[number] = isGone ? nil : pod
-      table.take(PolicyRecord(.pod(namespace: namespace, name: name), value: pods[number]?.record))
+      pods[number] = isDeleted ? nil : pod
+      table.apply(PolicyRecord(.pod(namespace: namespace, name: name), value: pods[number]?.record))
       if number.isMultiple(of: 2) {
         table.put(pods[number], in: namespace, from: .agent(uid: name))
       }
@@ -143,11 +146,14 @@ private struct Story {
 
   private mutating func spec() -> JSONValue {
     let rules = (0..<2).map { _ -> JSONValue in
-      ["from": few(Self.peers), "to": few(Self.peers), "ports": few(Self.ports)]
+      [
+        "from": randomList(Self.peers), "to": randomList(Self.peers),
+        "ports": randomList(Self.ports),
+      ]
     }
     return [
-      "podSelector": pick([Self.red, [:]]), "policyTypes": few(["Ingress", "Egress"]),
-      "ingress": few(rules), "egress": few(rules),
+      "podSelector": pick([Self.red, [:]]), "policyTypes": randomList(["Ingress", "Egress"]),
+      "ingress": randomList(rules), "egress": randomList(rules),
     ]
   }
 
@@ -159,7 +165,7 @@ private struct Story {
     values[random.below(values.count)]
   }
 
-  private mutating func few(_ values: [JSONValue]) -> JSONValue {
+  private mutating func randomList(_ values: [JSONValue]) -> JSONValue {
     .array((0..<pick([0, 1, 1, 2])).map { _ in pick(values) })
   }
 }

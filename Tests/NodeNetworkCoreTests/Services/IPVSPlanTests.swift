@@ -3,7 +3,7 @@ import Netlink
 import NodeNetworkCore
 import Testing
 
-@Suite struct `The plan for IPVS` {
+@Suite struct `IPVSPlan` {
   private static let network = NodeNetwork(
     nodeAddress: IPAddress(.v4, bits: 0xC000_0201),
     clusterRange: IPRange(IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 16),
@@ -18,7 +18,8 @@ import Testing
     IPEndpoint(IPAddress(.v4, bits: UInt128(bits)), port: 80)
   }
 
-  /// Refuses what the kernel refuses, and also a command that changes nothing.
+  /// A model of IPVS. It rejects the commands that the kernel rejects, and also those that change
+  /// nothing.
   private struct Kernel {
     var services: [IPVSService] = []
     var destinations: IPVSPlan.Destinations = [:]
@@ -50,7 +51,7 @@ import Testing
       }
     }
 
-    /// Returns the former weight.
+    /// Returns the previous weight.
     @discardableResult
     mutating func replace(_ pod: IPEndpoint, of key: IPVSService.Key, weight: UInt32?) -> UInt32? {
       let old = destinations[key]?.first { $0.endpoint == pod }
@@ -59,7 +60,7 @@ import Testing
       return old?.weight
     }
 
-    func holds(_ row: VirtualService?, at frontend: Frontend, isDrained: Bool) -> Bool {
+    func matches(_ row: VirtualService?, at frontend: Frontend, isDrained: Bool) -> Bool {
       let key = IPVSService.Key(frontend.endpoint, frontend.transport)
       let counted = destinations[key]?.filter {
         isDrained || key.transport == .udp || $0.weight > 0
@@ -74,11 +75,11 @@ import Testing
     let (frontend, broadcast) = (Self.frontends[0], Self.port80(0xC000_02FF))
     // A network of two addresses has no broadcast address (RFC 3021).
     let pair = IPRange(Self.pods[0].address, prefixLength: 31)
-    plan.avoidBroadcasts(of: [IPRange(Self.network.nodeAddress, prefixLength: 24), pair])
+    plan.excludeBroadcasts(of: [IPRange(Self.network.nodeAddress, prefixLength: 24), pair])
     let sound = VirtualService(.clusterIP, backends: Self.pods)
     let odd = VirtualService(.clusterIP, backends: Self.pods + [broadcast])
     try kernel.perform(plan.synchronize([], [:], with: [frontend: odd], now: Self.start))
-    #expect(kernel.holds(sound, at: frontend, isDrained: true))
+    #expect(kernel.matches(sound, at: frontend, isDrained: true))
     for (old, new) in [(odd, sound), (sound, odd)] {
       let commands = plan.apply([TableChange(frontend, old: old, new: new)], now: Self.start)
       #expect(commands.isEmpty)
@@ -86,7 +87,9 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...10)
-  func `changes, drift and restarts lead to the table by differences alone`(seed: UInt64) throws {
+  func `changes, drift and restarts converge on the table by writing only differences`(seed: UInt64)
+    throws
+  {
     var random = PRNG(seed: seed)
     var (plan, kernel) = (IPVSPlan(Self.network, scheduler: .rr), Kernel())
     var table: [Frontend: VirtualService] = [:]
@@ -114,18 +117,18 @@ import Testing
         try kernel.perform(plan.apply(changes, now: Self.start))
       }
       if random.below(4) == 0 {
-        try kernel.perform(plan.endDrains(kernel.destinations, now: Self.start))
+        try kernel.perform(plan.finishDrains(kernel.destinations, now: Self.start))
         #expect(plan.nextDue == nil)
       }
       let isDrained = plan.nextDue == nil
-      let wrong = Self.frontends.filter { !kernel.holds(table[$0], at: $0, isDrained: isDrained) }
+      let wrong = Self.frontends.filter { !kernel.matches(table[$0], at: $0, isDrained: isDrained) }
       try #require(wrong == [])
     }
     try kernel.perform(IPVSPlan.removal(from: kernel.services))
     #expect(kernel.services == [foreign])
   }
 
-  @Test func `an endpoint drains behind its successor, for fifteen minutes at most`() {
+  @Test func `a replaced endpoint drains for at most fifteen minutes`() {
     let (frontend, old, new) = (Self.frontends[0], Self.pods[0], Self.pods[1])
     let key = IPVSService.Key(frontend.endpoint, .tcp)
     let rows = [old, new].map { VirtualService(.clusterIP, backends: [$0]) }
@@ -137,12 +140,12 @@ import Testing
     let busy = [key: [IPVSDestination(old, weight: 0, connections: 1), .init(new, weight: 1)]]
     let (late, end) = (Self.start + .seconds(899), Self.start + .seconds(900))
     #expect(plan.synchronize(services, busy, with: [frontend: rows[1]], now: late) == [])
-    #expect(plan.endDrains(busy, now: late) == [])
+    #expect(plan.finishDrains(busy, now: late) == [])
     #expect(plan.nextDue == end)
-    #expect(plan.endDrains(busy, now: end) == [.deleteDestination(key, old)])
+    #expect(plan.finishDrains(busy, now: end) == [.deleteDestination(key, old)])
   }
 
-  @Test func `a reused port is scheduled anew only where that loses no packet`() {
+  @Test func `conn_reuse_mode is enabled only on kernels where it drops no packets`() {
     let modes = ["4.19.0-27-amd64", "5.8.18", "5.9-rc1", "5.15.0-91-generic", "6.1.0\n"].map {
       IPVSSetting.all(forKernel: $0).first { $0.name == "conn_reuse_mode" }?.value
     }

@@ -3,9 +3,9 @@ import Netlink
 import NodeNetworkCore
 import Testing
 
-/// `Tests/EndToEnd/network/ruleset.py` holds the rules themselves against `nft` and the kernel.
-@Suite struct `The plan for nftables` {
-  /// A table that objects to a change where the kernel would.
+/// `Tests/EndToEnd/network/ruleset.py` tests the rules themselves with `nft` and the kernel.
+@Suite struct `NFTablesPlan` {
+  /// A model of a table that rejects the changes that the kernel rejects.
   private struct Table: Equatable {
     var sets: [String: [NFTTuple: NFTTuple]] = [:]
     var chains: [String: [NFTRule]] = [:]
@@ -13,10 +13,10 @@ import Testing
     init(_ rows: [Frontend: VirtualService], mode: ProxyMode) {
       var plan = NFTablesPlan(network, mode: mode)
       let elements = plan.load(rows).map { NFTChange.addElements($1, to: $0) }
-      take(plan.layout.creation + elements)
+      apply(plan.layout.creation + elements)
     }
 
-    mutating func take(_ changes: [NFTChange]) {
+    mutating func apply(_ changes: [NFTChange]) {
       for change in changes where !accepts(change) { Issue.record("refused: \(change)") }
     }
 
@@ -48,13 +48,13 @@ import Testing
     return Frontend(IPEndpoint(address, port: 80), IPProtocol.allCases[number % 3])
   }
 
-  /// Two backends in a row share their address.
+  /// Returns a backend. Each pair of consecutive backends shares an address.
   private func backend(_ number: Int) -> IPEndpoint {
     IPEndpoint(
       IPAddress(.v4, bits: 0x0AF4_0002 + UInt128(number / 2)), port: UInt16(80 + number % 2))
   }
 
-  private func anyService(_ random: inout PRNG) -> VirtualService? {
+  private func randomService(_ random: inout PRNG) -> VirtualService? {
     if random.below(3) == 0 { return nil }
     var service = VirtualService(
       [.clusterIP, .nodePort, .externalIP][random.below(3)],
@@ -67,7 +67,7 @@ import Testing
   }
 
   @Test(arguments: ProxyMode.allCases)
-  func `increments leave what a fresh plan makes`(mode: ProxyMode) throws {
+  func `incremental changes produce the same table as a new plan`(mode: ProxyMode) throws {
     for seed in 0..<UInt64(20) {
       var random = PRNG(seed: seed)
       var rows: [Frontend: VirtualService] = [:]
@@ -75,17 +75,17 @@ import Testing
       var table = Table(rows, mode: mode)
       for _ in 0..<25 {
         let changes = (0..<6).filter { _ in random.below(3) == 0 }.map(frontend).map {
-          TableChange($0, old: rows[$0], new: anyService(&random))
+          TableChange($0, old: rows[$0], new: randomService(&random))
         }
         for change in changes { rows[change.frontend] = change.new }
-        table.take(plan.apply(changes))
+        table.apply(plan.apply(changes))
         try #require(table == Table(rows, mode: mode), "seed \(seed)")
         if random.below(10) == 0 { _ = plan.load(rows) }
       }
     }
   }
 
-  @Test func `neither the rules nor a change grow with the services`() {
+  @Test func `the rule count and the cost of a change do not grow with the Service count`() {
     func service(_ number: Int) -> VirtualService {
       VirtualService(.clusterIP, backends: (0...number % 3).map(backend))
     }

@@ -4,7 +4,7 @@ import NodeNetworkCore
 import Testing
 
 /// Expected behaviour: kubernetes.io/docs/reference/networking/virtual-ips.
-@Suite struct `The flat table of a node` {
+@Suite struct `NodeTable` {
   private let network = NodeTableModel.network
 
   /// Returns the rows of n1 in zone east as `frontend backend...`, with `0.1` for 10.244.0.1:8080.
@@ -42,24 +42,24 @@ import Testing
       + zip(1..., endpoints).map { "- {addresses: [10.244.\(number).\($0)], \($1)}\n" }.joined()
   }
 
-  @Test func `readiness, policies and distribution choose the backends`() throws {
+  @Test func `readiness, traffic policies and traffic distribution select the backends`() throws {
     let here = "nodeName: n1, zone: east"
     let near = "nodeName: n2, zone: east"
     let far = "nodeName: n3, zone: west"
     let unready = ", conditions: {ready: false}"
-    let leaving = ", conditions: {ready: false, serving: true, terminating: true}"
+    let terminating = ", conditions: {ready: false, serving: true, terminating: true}"
     let (inner, outer) = ("internalTrafficPolicy: Local", "externalTrafficPolicy: Local")
     let (zone, node) = ("trafficDistribution: PreferClose", "trafficDistribution: PreferSameNode")
     let cases: [(spec: String, endpoints: [String], clusterIP: String, nodePort: String)] = [
-      ("", [here, near + unready, far, far + leaving], " 0.1 0.3", " 0.1 0.3"),
-      ("", [here + unready, far + leaving], " 0.2", " 0.2"),
+      ("", [here, near + unready, far, far + terminating], " 0.1 0.3", " 0.1 0.3"),
+      ("", [here + unready, far + terminating], " 0.2", " 0.2"),
       ("", [here + unready], "", ""),
       (inner, [here, far], " 0.1", " 0.1 0.2"),
       (inner, [far], "", " 0.1"),
       (inner, ["nodeName: twin", ""], " 0.1", " 0.1 0.2"),
-      (outer, [here + leaving, far], " 0.2", " 0.1"),
+      (outer, [here + terminating, far], " 0.2", " 0.1"),
       (zone, [here, near, far], " 0.1 0.2", " 0.1 0.2"),
-      (zone, [near + leaving, far], " 0.2", " 0.2"),
+      (zone, [near + terminating, far], " 0.2", " 0.2"),
       (zone, [near, ""], " 0.1 0.2", " 0.1 0.2"),
       (node, [here, near, far], " 0.1", " 0.1"),
       (node, [near, far], " 0.1", " 0.1"),
@@ -73,7 +73,7 @@ import Testing
     }
   }
 
-  @Test func `a named port has its own number in each slice`() throws {
+  @Test func `a named port can have a different number in each slice`() throws {
     let found = try rows(
       service(ports: "{name: a, port: 80}, {name: b, port: 80, protocol: SCTP}"),
       slice(1, ports: "{name: a, port: 1}, {name: b, port: 2, protocol: SCTP}"),
@@ -81,21 +81,22 @@ import Testing
     #expect(found == ["10.96.0.5:80/SCTP 1.1:2", "10.96.0.5:80/TCP 1.1:1 2.1:3"])
   }
 
-  @Test func `a node port outranks an external address, and an older Service a newer`() throws {
+  @Test func `a node port wins over an external IP, and an older Service over a newer one`() throws
+  {
     let external = "externalIPs: [192.0.2.1, 192.0.2.9]"
-    func made(_ year: Int) -> String { "creationTimestamp: '\(year)-01-01T00:00:00Z'" }
+    func createdIn(_ year: Int) -> String { "creationTimestamp: '\(year)-01-01T00:00:00Z'" }
     let found = try rows(
-      service("a", at: "10.96.0.5", ports: "{port: 30080}", spec: external, meta: made(2021)),
-      service("b", at: "10.96.0.6", ports: "{port: 30080}", spec: external, meta: made(2020)),
-      service("c", at: "10.96.0.7", ports: "{port: 80, nodePort: 30080}", meta: made(2022)),
+      service("a", at: "10.96.0.5", ports: "{port: 30080}", spec: external, meta: createdIn(2021)),
+      service("b", at: "10.96.0.6", ports: "{port: 30080}", spec: external, meta: createdIn(2020)),
+      service("c", at: "10.96.0.7", ports: "{port: 80, nodePort: 30080}", meta: createdIn(2022)),
       slice(1, of: "a"), slice(2, of: "b"), slice(3, of: "c"))
     #expect(found.dropFirst(3) == ["192.0.2.1:30080/TCP 3.1", "192.0.2.9:30080/TCP 2.1"])
   }
 
-  @Test func `some Services and addresses get no row`() throws {
+  @Test func `excluded Services and addresses get no row`() throws {
     let dns = service(at: "10.96.0.10", ports: "{port: 53}")
     let balanced = "\nstatus: {loadBalancer: {ingress: [{ip: 192.0.2.9}]}}"
-    let guarded = "type: LoadBalancer, loadBalancerSourceRanges: [192.0.2.0/24]"
+    let restricted = "type: LoadBalancer, loadBalancerSourceRanges: [192.0.2.0/24]"
     let plain = ["10.96.0.5:80/TCP"]
     let cases: [([String], [String])] = try [
       (rows(service(at: "None"), slice()), []),
@@ -104,14 +105,14 @@ import Testing
       (rows(service(meta: "labels: {service.kubernetes.io/headless: ''}")), []),
       (rows(service(spec: "externalIPs: [10.244.0.1, 10.96.0.1, 127.0.0.1, 239.0.0.1]")), plain),
       (rows(service(), slice().replacing("10.244", with: "127.0")), plain),
-      (rows(service(spec: guarded) + balanced), plain + ["192.0.2.9:80/TCP"]),
+      (rows(service(spec: restricted) + balanced), plain + ["192.0.2.9:80/TCP"]),
       (rows(service(spec: "type: LoadBalancer") + balanced), plain + ["192.0.2.9:80/TCP"]),
       (rows(dns), []), (rows(dns, slice()), ["10.96.0.10:53/TCP 0.1"]),
     ]
     for (found, expected) in cases { #expect(found == expected) }
   }
 
-  @Test func `each family's frontends lead to endpoints of that family alone`() throws {
+  @Test func `a frontend forwards only to endpoints of its own IP family`() throws {
     let second = try NodeNetwork(
       nodeAddress: #require(IPAddress("fd00::1")), clusterRange: #require(IPRange("fd01::/56")),
       serviceRange: #require(IPRange("fd02::/112")))
@@ -131,7 +132,8 @@ import Testing
     #expect(table.rows.map { "\($0) \($1.backends)" }.sorted() == expected)
   }
 
-  @Test func `its changes add up to the table that a model makes from scratch`() throws {
+  @Test func `incremental changes produce the same table as a model computed from scratch`() throws
+  {
     for seed in 1...30 as ClosedRange<UInt64> {
       var model = NodeTableModel(seed: seed)
       var table = NodeTable(node: "n1", networks: [network])
@@ -139,7 +141,7 @@ import Testing
       for step in 0..<100 {
         let changes =
           step % 10 == 3
-          ? table.setHostAddresses(model.drawHostAddresses()) : table.apply(model.drawChanges())
+          ? table.setHostAddresses(model.randomHostAddresses()) : table.apply(model.randomChanges())
         #expect(Set(changes.map(\.frontend)).count == changes.count)
         for change in changes {
           #expect(change.old == kernel[change.frontend] && change.old != change.new)

@@ -3,21 +3,21 @@ import NetworkModel
 import NodeNetworkCore
 import Testing
 
-@Suite struct `A node's routes` {
+@Suite struct `RoutePlan` {
   private let network = NodeNetwork(
     nodeAddress: IPAddress(.v4, bits: 0xC000_0201),
     clusterRange: IPRange(IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 16),
     serviceRange: IPRange(IPAddress(.v4, bits: 0x0A60_0000), prefixLength: 16))
   private let pair = ["n1": "192.0.2.1 10.244.0.0/24", "n2": "192.0.2.2 10.244.2.0/24"]
 
-  /// Each node is given by its address and its range.
+  /// Each node is given as its address and its pod range.
   private func plan(
     _ nodes: [String: String], after first: RoutePlan? = nil, tunnel: UInt32? = nil
   ) -> RoutePlan {
     let records = nodes.mapValues { text in
-      let words = text.split(separator: " ").map(String.init)
+      let parts = text.split(separator: " ").map(String.init)
       return NodeRecord(
-        addresses: words.compactMap { IPAddress($0) }, podRanges: words.compactMap { IPRange($0) })
+        addresses: parts.compactMap { IPAddress($0) }, podRanges: parts.compactMap { IPRange($0) })
     }
     let host = RoutePlan.Host(
       entries: first?.additions.map(\.entry) ?? [], addresses: [network.nodeAddress],
@@ -25,7 +25,7 @@ import Testing
     return RoutePlan(network, mode: .ipvs, nodes: records, host: host)
   }
 
-  @Test func `a newcomer is routed or refused, and the others stay as they are`() {
+  @Test func `a new node is routed or rejected without affecting the other nodes`() {
     let table: [(node: String, additions: Int, problem: String?)] = [
       ("192.0.2.3 10.244.3.0/24", 1, nil), ("192.0.2.3 none", 0, nil),
       ("192.0.2.1 10.244.3.0/24", 0, nil), ("127.0.0.1 10.244.3.0/24", 0, nil),
@@ -41,11 +41,11 @@ import Testing
       let counts = [next.additions.count, next.deletions.count, next.problems.count]
       let expected = [row.additions, 0, row.problem == nil ? 0 : 1]
       #expect(counts == expected, "\(row.node)")
-      if let words = row.problem { #expect(next.problems.joined().contains(words)) }
+      if let parts = row.problem { #expect(next.problems.joined().contains(parts)) }
     }
   }
 
-  @Test func `a far end of the tunnel stays while any node lives there`() {
+  @Test func `a tunnel endpoint is kept while any node uses its address`() {
     var nodes = pair
     nodes["n3"] = "192.0.2.2 10.244.3.0/24"
     let next = plan(pair, after: plan(nodes, tunnel: 9), tunnel: 9)
@@ -53,7 +53,7 @@ import Testing
     #expect(next.additions.isEmpty)
   }
 
-  @Test func `ranges may overlap neither each other nor a network of the host`() {
+  @Test func `ranges must not overlap each other or a network of the host`() {
     let table: [(nodes: String, host: String, objection: String?)] = [
       ("10.243.0.0/24", "192.0.2.0/24", nil),
       ("10.244.9.0/24", "", "the pod range 10.244.0.0/16 overlaps the node range 10.244.9.0/24"),
@@ -66,8 +66,8 @@ import Testing
     for row in table {
       let ranges = RangePlan(
         pods: network.clusterRange, services: network.serviceRange, nodes: IPRange(row.nodes))
-      let objection = ranges.objection(hostNetworks: [row.host].compactMap { IPRange($0) })
-      #expect(objection == row.objection)
+      let conflict = ranges.overlapError(hostNetworks: [row.host].compactMap { IPRange($0) })
+      #expect(conflict == row.objection)
     }
   }
 }

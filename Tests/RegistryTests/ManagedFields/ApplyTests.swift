@@ -6,10 +6,10 @@ import Testing
 @testable import ReconcilerKit
 @testable import Schemas
 
-/// A literal as text: `JSONValue("...")` would be a string.
+/// Parses JSON text. With a literal argument, `JSONValue("...")` would create a JSON string.
 private func parsed(_ text: String) throws -> JSONValue { try JSONValue(text) }
 
-/// One object that several writers apply and update, by the registry.
+/// An object that several field managers apply and update through the registry.
 struct AppliedObject {
   var history = ClusterHistory()
   let kind: Kind
@@ -61,7 +61,7 @@ struct AppliedObject {
     if let key = transaction.writes.first?.key { stored = history.view[key] }
   }
 
-  mutating func pass(seconds: Int64) {
+  mutating func advanceTime(seconds: Int64) {
     let now = WallTime(milliseconds: history.context.now.milliseconds + seconds * 1000)
     var context = PlanContext(now: now, random: history.context.random)
     context.manager = history.context.manager
@@ -71,7 +71,7 @@ struct AppliedObject {
   var json: JSONValue { .object(stored?.json ?? JSONObject()) }
   var entries: [JSONValue] { json["metadata"]?["managedFields"]?.array ?? [] }
 
-  /// The fields of a manager, as text; nil where it has none.
+  /// Returns the fields that a manager owns as JSON text, or nil if it owns none.
   func fields(of name: String, subresource: String? = nil) -> String? {
     let entry = entries.first {
       $0["manager"]?.string == name && $0["subresource"]?.string == subresource
@@ -81,16 +81,16 @@ struct AppliedObject {
 }
 
 @Suite struct `Server-side apply` {
-  private func map(_ data: JSONValue, _ more: JSONValue = nil) -> JSONValue {
+  private func configMap(_ data: JSONValue, _ extraFields: JSONValue = nil) -> JSONValue {
     var object: JSONValue = [
       "apiVersion": "v1", "kind": "ConfigMap", "metadata": ["name": "m", "namespace": "default"],
       "data": data,
     ]
-    for member in more.members.members { object = object.with(member.name, member.value) }
+    for member in extraFields.members.members { object = object.with(member.name, member.value) }
     return object
   }
 
-  private func conflict(_ body: () throws -> Void) -> ApplyFailure? {
+  private func applyFailure(_ body: () throws -> Void) -> ApplyFailure? {
     do {
       try body()
       return nil
@@ -99,9 +99,9 @@ struct AppliedObject {
     }
   }
 
-  @Test func `a new object's applier owns what it named`() throws {
+  @Test func `the applier of a new object owns the fields that it specified`() throws {
     var object = AppliedObject(.configMap)
-    try object.apply(map(["a": "1"]))
+    try object.apply(configMap(["a": "1"]))
     #expect(object.entries.count == 1)
     #expect(object.entries[0]["operation"] == "Apply")
     #expect(object.entries[0]["apiVersion"] == "v1")
@@ -110,40 +110,40 @@ struct AppliedObject {
     #expect(object.fields(of: "applier") == #"{"f:data":{"f:a":{}}}"#)
   }
 
-  @Test func `what the manifest no longer has goes`() throws {
+  @Test func `a field that is removed from the manifest is deleted`() throws {
     var object = AppliedObject(.configMap)
-    try object.apply(map(["a": "1", "b": "2"]))
-    try object.apply(map(["b": "2"]))
+    try object.apply(configMap(["a": "1", "b": "2"]))
+    try object.apply(configMap(["b": "2"]))
     #expect(object.json["data"] == ["b": "2"])
     #expect(object.fields(of: "applier") == #"{"f:data":{"f:b":{}}}"#)
   }
 
-  /// As kubectl's client-side apply: a selector for a label without a value is no selector for
-  /// none.
-  @Test func `a null in a map is the zero of its type`() throws {
+  /// As in kubectl's client-side apply: a selector for a label with an empty value differs from an
+  /// empty selector.
+  @Test func `a null in a map becomes the zero value of its type`() throws {
     var object = AppliedObject(.configMap)
     for _ in 0..<2 {
-      try object.apply(map(["a": nil, "b": "1"]))
+      try object.apply(configMap(["a": nil, "b": "1"]))
       #expect(object.json["data"] == ["a": "", "b": "1"])
     }
   }
 
-  @Test func `what another one has too stays`() throws {
+  @Test func `a field that another manager also owns is not deleted`() throws {
     var object = AppliedObject(.configMap)
-    try object.apply(map(["a": "1", "b": "2"]))
-    try object.apply(map(["a": "1"]), by: "other")
-    try object.apply(map(["b": "2"]))
+    try object.apply(configMap(["a": "1", "b": "2"]))
+    try object.apply(configMap(["a": "1"]), by: "other")
+    try object.apply(configMap(["b": "2"]))
     #expect(object.json["data"] == ["a": "1", "b": "2"])
     #expect(object.fields(of: "other") == #"{"f:data":{"f:a":{}}}"#)
-    try object.apply(map([:]), by: "other")
+    try object.apply(configMap([:]), by: "other")
     #expect(object.json["data"] == ["b": "2"])
   }
 
   // validation.md, section Media types, patches, query options
-  @Test func `another value is a conflict`() throws {
+  @Test func `applying a different value to another manager's field is a conflict`() throws {
     var object = AppliedObject(.configMap)
-    try object.apply(map(["a": "1"]), by: "m1")
-    let failure = conflict { try object.apply(map(["a": "2"]), by: "m2") }
+    try object.apply(configMap(["a": "1"]), by: "m1")
+    let failure = applyFailure { try object.apply(configMap(["a": "2"]), by: "m2") }
     #expect(failure?.message == #"Apply failed with 1 conflict: conflict with "m1": .data.a"#)
     guard case .conflicts(let conflicts) = failure else {
       Issue.record("no conflict")
@@ -152,16 +152,18 @@ struct AppliedObject {
     #expect(conflicts.map(\.message) == [#"conflict with "m1""#])
     #expect(conflicts.map(\.field) == [".data.a"])
     #expect(object.json["data"] == ["a": "1"])
-    try object.apply(map(["a": "2"]), by: "m2", force: true)
+    try object.apply(configMap(["a": "2"]), by: "m2", force: true)
     #expect(object.json["data"] == ["a": "2"])
     #expect(object.fields(of: "m1") == nil)
   }
 
-  @Test func `several conflicts are told by manager`() throws {
+  @Test func `multiple conflicts are reported by manager`() throws {
     var object = AppliedObject(.configMap)
-    try object.apply(map(["a": "1", "b": "1"]), by: "m1")
+    try object.apply(configMap(["a": "1", "b": "1"]), by: "m1")
     try object.update(by: "editor") { $0.edit("data") { $0["c"] = "1" } }
-    let failure = conflict { try object.apply(map(["a": "2", "b": "2", "c": "2"]), by: "m2") }
+    let failure = applyFailure {
+      try object.apply(configMap(["a": "2", "b": "2", "c": "2"]), by: "m2")
+    }
     #expect(
       failure?.message == """
         Apply failed with 3 conflicts: conflicts with "editor" using v1:
@@ -173,7 +175,7 @@ struct AppliedObject {
   }
 
   // kubectl-wire.md, section 9
-  @Test func `a scaled deployment's replicas conflict`() throws {
+  @Test func `applying replicas to a scaled Deployment is a conflict`() throws {
     var object = AppliedObject(.deployment)
     let deployment = try Self.deployment(replicas: 1)
     try object.apply(deployment, by: "kubectl")
@@ -181,7 +183,7 @@ struct AppliedObject {
       $0.edit("spec") { $0["replicas"] = 4 }
     }
     #expect(object.fields(of: "kubectl", subresource: "scale") == #"{"f:spec":{"f:replicas":{}}}"#)
-    let failure = conflict { try object.apply(deployment, by: "kubectl") }
+    let failure = applyFailure { try object.apply(deployment, by: "kubectl") }
     #expect(
       failure?.message == """
         Apply failed with 1 conflict: conflict with "kubectl" with subresource "scale" \
@@ -202,7 +204,7 @@ struct AppliedObject {
       """)
   }
 
-  @Test func `keys and their defaults tell elements apart`() throws {
+  @Test func `list elements are identified by their keys, including defaults`() throws {
     var object = AppliedObject(.deployment)
     try object.apply(try Self.deployment(replicas: nil))
     #expect(
@@ -211,7 +213,7 @@ struct AppliedObject {
         {"f:containers":{"k:{\\"name\\":\\"c\\"}":{".":{},"f:image":{},"f:name":{},"f:ports":\
         {"k:{\\"containerPort\\":80,\\"protocol\\":\\"TCP\\"}":{".":{},"f:containerPort":{}}}}}}}}}
         """)
-    // The port got its default meanwhile, and is still the one that was applied.
+    // The port has been defaulted since, but is still the same list element.
     try object.apply(try Self.deployment(replicas: nil, image: "j"))
     let container = object.json["spec"]?["template"]?["spec"]?["containers"]?[0]
     #expect(container?["ports"]?.array?.count == 1)
@@ -219,7 +221,7 @@ struct AppliedObject {
     #expect(container?["terminationMessagePath"] == "/dev/termination-log")
   }
 
-  @Test func `a field left to another one keeps its value`() throws {
+  @Test func `a field that is released to another manager keeps its value`() throws {
     var object = AppliedObject(.deployment)
     try object.apply(try Self.deployment(replicas: 3))
     try object.update(by: "autoscaler", subresource: "scale") {
@@ -230,14 +232,14 @@ struct AppliedObject {
     #expect(object.fields(of: "applier")?.contains("replicas") == false)
   }
 
-  @Test func `a field left to nobody gets its default`() throws {
+  @Test func `a field that no manager owns is reset to its default`() throws {
     var object = AppliedObject(.deployment)
     try object.apply(try Self.deployment(replicas: 3))
     try object.apply(try Self.deployment(replicas: nil))
     #expect(object.json["spec"]?["replicas"] == 1)
   }
 
-  @Test func `elements of others stay, in their places`() throws {
+  @Test func `list elements of other managers keep their positions`() throws {
     var object = AppliedObject(.deployment)
     let base = try Self.deployment(replicas: 1)
     try object.apply(
@@ -256,46 +258,46 @@ struct AppliedObject {
     #expect(containers.map { $0["name"]?.string ?? "" } == ["b", "side", "z"])
   }
 
-  @Test func `what changes nothing is not written`() throws {
+  @Test func `an apply that changes nothing is not written`() throws {
     var object = AppliedObject(.configMap)
-    try object.apply(map(["a": "1"]))
+    try object.apply(configMap(["a": "1"]))
     let before = object.stored
-    object.pass(seconds: 100)
-    try object.apply(map(["a": "1"]))
+    object.advanceTime(seconds: 100)
+    try object.apply(configMap(["a": "1"]))
     #expect(object.stored?.modRevision == before?.modRevision)
-    try object.apply(map(["a": "1"]), by: "other")
+    try object.apply(configMap(["a": "1"]), by: "other")
     #expect(object.entries.count == 2)
     #expect(object.stored?.modRevision != before?.modRevision)
   }
 
-  @Test func `an object without an account has one before the first apply`() throws {
+  @Test func `the first apply adds managedFields to an object that has none`() throws {
     var object = AppliedObject(.configMap)
-    try object.create(map(["a": "1", "b": "1"]), by: nil)
+    try object.create(configMap(["a": "1", "b": "1"]), by: nil)
     try object.update { $0.edit("data") { $0["c"] = "1" } }
     #expect(object.entries.isEmpty)
-    let failure = conflict { try object.apply(map(["a": "2"])) }
+    let failure = applyFailure { try object.apply(configMap(["a": "2"])) }
     #expect(
       failure?.message
         == #"Apply failed with 1 conflict: conflict with "before-first-apply" using v1: .data.a"#)
-    try object.apply(map(["b": "1"]))
+    try object.apply(configMap(["b": "1"]))
     #expect(
       object.fields(of: "before-first-apply")
         == #"{"f:data":{".":{},"f:a":{},"f:b":{},"f:c":{}}}"#)
     #expect(object.json["data"] == ["a": "1", "b": "1", "c": "1"])
   }
 
-  @Test func `kubectl takes over what it wrote by client-side apply`() throws {
+  @Test func `kubectl takes over the fields that it wrote by client-side apply`() throws {
     var object = AppliedObject(.configMap)
-    let manifest = map(["a": "1"])
+    let manifest = configMap(["a": "1"])
     try object.create(
       manifest.with(
         "metadata.annotations",
         ["kubectl.kubernetes.io/last-applied-configuration": .string(manifest.text() + "\n")]),
       by: "kubectl-client-side-apply")
-    #expect(conflict { try object.apply(map(["a": "2"]), by: "another") } != nil)
-    try object.apply(map(["a": "2"]), by: "kubectl")
+    #expect(applyFailure { try object.apply(configMap(["a": "2"]), by: "another") } != nil)
+    try object.apply(configMap(["a": "2"]), by: "kubectl")
     #expect(object.json["data"] == ["a": "2"])
-    // Kept up to date, so that the user may go back to client-side apply.
+    // The annotation is kept up to date, so that the user can return to client-side apply.
     #expect(
       object.json["metadata"]?["annotations"]?[
         "kubectl.kubernetes.io/last-applied-configuration"]?.string == """
@@ -305,9 +307,9 @@ struct AppliedObject {
           """)
   }
 
-  @Test func `what somebody changed since client-side apply is a conflict`() throws {
+  @Test func `a field that was changed after client-side apply is a conflict`() throws {
     var object = AppliedObject(.configMap)
-    let manifest = map(["a": "1"])
+    let manifest = configMap(["a": "1"])
     try object.create(
       manifest.with(
         "metadata.annotations",
@@ -315,11 +317,11 @@ struct AppliedObject {
       by: "kubectl-client-side-apply")
     try object.update(by: "editor") { $0.edit("data") { $0["a"] = "9" } }
     #expect(
-      conflict { try object.apply(map(["a": "2"]), by: "kubectl") }?.message
+      applyFailure { try object.apply(configMap(["a": "2"]), by: "kubectl") }?.message
         == #"Apply failed with 1 conflict: conflict with "editor" using v1: .data.a"#)
   }
 
-  @Test func `the status is only applied by itself`() throws {
+  @Test func `status is applied only through its subresource`() throws {
     var object = AppliedObject(.deployment)
     let base = try Self.deployment(replicas: 1)
     try object.apply(base.with("status", ["replicas": 7]))
@@ -348,13 +350,13 @@ struct AppliedObject {
         + "field not declared in schema"
     ),
   ])
-  func `a configuration that does not fit is refused`(_ text: String, _ message: String) throws {
+  func `an invalid apply configuration is rejected`(_ text: String, _ message: String) throws {
     var object = AppliedObject(.configMap)
     let configuration = try JSONValue(text)
-    #expect(conflict { try object.apply(configuration) }?.message == message)
+    #expect(applyFailure { try object.apply(configuration) }?.message == message)
   }
 
-  @Test func `an element that comes twice is refused`() throws {
+  @Test func `a duplicate list element is rejected`() throws {
     var object = AppliedObject(.deployment)
     let twice = try parsed(
       """
@@ -362,20 +364,20 @@ struct AppliedObject {
        "spec": {"template": {"spec": {"containers": [{"name": "c"}, {"name": "c"}]}}}}
       """)
     #expect(
-      conflict { try object.apply(twice) }?.message == """
+      applyFailure { try object.apply(twice) }?.message == """
         failed to create typed patch object (/ap; apps/v1, Kind=Deployment): \
         .spec.template.spec.containers: duplicate entries for key [name="c"]
         """)
   }
 }
 
-@Suite struct `Updates that are kept account of` {
-  @Test func `a writer gets what it changes, from whoever had it`() throws {
+@Suite struct `Field ownership of updates` {
+  @Test func `an updater takes ownership of the fields that it changes`() throws {
     var object = AppliedObject(.configMap)
     try object.create(
       ["metadata": ["name": "m", "namespace": "default"], "data": ["a": "1", "b": "1"]], by: "one")
     #expect(object.fields(of: "one") == #"{"f:data":{".":{},"f:a":{},"f:b":{}}}"#)
-    object.pass(seconds: 5)
+    object.advanceTime(seconds: 5)
     try object.update(by: "two") { $0.edit("data") { $0["a"] = "2" } }
     #expect(object.fields(of: "one") == #"{"f:data":{".":{},"f:b":{}}}"#)
     #expect(object.fields(of: "two") == #"{"f:data":{"f:a":{}}}"#)
@@ -384,8 +386,9 @@ struct AppliedObject {
     #expect(object.fields(of: "one") == #"{"f:data":{}}"#)
   }
 
-  // As a kube-apiserver 1.33 records `kubectl create deployment` (documented in many a bug report).
-  @Test func `a new deployment belongs to who made it, defaults and all`() throws {
+  // Matches what kube-apiserver 1.33 records for `kubectl create deployment`, as shown in public
+  // bug reports.
+  @Test func `the creator of a Deployment owns its fields, including defaults`() throws {
     var object = AppliedObject(.deployment)
     try object.create(
       try parsed(
@@ -408,7 +411,7 @@ struct AppliedObject {
         """)
   }
 
-  @Test func `the status belongs to who writes it through its subresource`() throws {
+  @Test func `status is owned by the manager that writes the status subresource`() throws {
     var object = AppliedObject(.deployment)
     try object.create(
       try parsed(
@@ -428,7 +431,7 @@ struct AppliedObject {
         == #"{"f:status":{"f:observedGeneration":{},"f:replicas":{}}}"#)
   }
 
-  @Test func `a cleared account stays clear`() throws {
+  @Test func `cleared managedFields stay empty`() throws {
     var object = AppliedObject(.configMap)
     try object.create(
       ["metadata": ["name": "m", "namespace": "default"], "data": ["a": "1"]], by: "one")
@@ -444,7 +447,7 @@ struct AppliedObject {
     #"[{"operation":"Apply","apiVersion":"v1","fieldsType":"FieldsV2"}]"#,
     #"[{"operation":"Apply","apiVersion":"v1","fieldsType":"FieldsV1","fieldsV1":{"f:a":1}}]"#,
   ])
-  func `a list that is none leaves the account alone`(_ text: String) throws {
+  func `an empty or invalid managedFields list leaves ownership unchanged`(_ text: String) throws {
     var object = AppliedObject(.configMap)
     try object.create(
       ["metadata": ["name": "m", "namespace": "default"], "data": ["a": "1"]], by: "one")
@@ -453,19 +456,19 @@ struct AppliedObject {
     do {
       try object.update { $0.edit("metadata") { $0["managedFields"] = list } }
     } catch let error as Rejection {
-      // Only for what a decoder refuses.
+      // Only values that cannot be decoded cause an error.
       #expect(error.code == 400)
     }
     #expect(object.entries == before)
     #expect(!before.isEmpty)
   }
 
-  @Test func `a client may write the list itself`() throws {
+  @Test func `a client can write managedFields directly`() throws {
     var object = AppliedObject(.configMap)
     try object.create(
       ["metadata": ["name": "m", "namespace": "default"], "data": ["a": "1"]],
       by: "kubectl-client-side-apply")
-    // What kubectl's migration to server-side apply writes.
+    // kubectl writes this when it migrates to server-side apply.
     try object.update(by: "kubectl") {
       $0.edit("metadata") { meta in
         var entry = meta["managedFields"]?[0]?.members ?? JSONObject()
@@ -485,12 +488,12 @@ struct AppliedObject {
     #expect(object.json["data"] == ["b": "1"])
   }
 
-  @Test func `the oldest of too many updates become one`() throws {
+  @Test func `the oldest update entries are merged when there are too many`() throws {
     var object = AppliedObject(.configMap)
     try object.create(
       ["metadata": ["name": "m", "namespace": "default"], "data": ["k": "1"]], by: "m00")
     for number in 0..<12 {
-      object.pass(seconds: 1)
+      object.advanceTime(seconds: 1)
       try object.update(by: number < 10 ? "m0\(number)" : "m\(number)") {
         $0.edit("data") { $0["k\(number)"] = "1" }
       }

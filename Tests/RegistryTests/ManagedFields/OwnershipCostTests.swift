@@ -28,7 +28,7 @@ import Testing
     return ratios.sorted()[ratios.count / 2]
   }
 
-  private func account(_ names: [String]) -> JSONObject {
+  private func serviceAccount(_ names: [String]) -> JSONObject {
     let labels = JSONObject(names.map { JSONObject.Member(name: $0, value: "") })
     let json: JSONValue = [
       "apiVersion": "v1", "kind": "ServiceAccount",
@@ -38,20 +38,20 @@ import Testing
     return json.object ?? JSONObject()
   }
 
-  @Test func `is linear in the length of maps, sets and keyed lists`() throws {
+  @Test func `apply time is linear in the length of maps, sets and keyed lists`() throws {
     let manager = FieldManager(name: "m", operation: .apply, apiVersion: "v1")
     let ratio = try growth { names in
       var live: JSONObject?
       for part in [names, Array(names.suffix(names.count / 2))] {
         live = try ManagedFields.apply(
-          account(part), to: live, of: .serviceAccount, by: manager, at: Self.now)
+          serviceAccount(part), to: live, of: .serviceAccount, by: manager, at: Self.now)
       }
       #expect(live?["secrets"]?.array?.count == names.count / 2)
     }
     #expect(ratio <= 15)
   }
 
-  @Test func `is linear in the number of managers that a client lists`() throws {
+  @Test func `update time is linear in the number of managers that a client lists`() throws {
     let manager = FieldManager(name: "m", operation: .update, apiVersion: "v1")
     let ratio = try growth { names in
       let entries = names.map { name -> JSONValue in
@@ -61,7 +61,7 @@ import Testing
           "fieldsType": "FieldsV1", "fieldsV1": ["f:metadata": ["f:annotations": .object(fields)]],
         ]
       }
-      var object = account(names)
+      var object = serviceAccount(names)
       object.edit("metadata") { $0["managedFields"] = .array(entries) }
       ManagedFields.record(manager, from: nil, to: &object, of: .serviceAccount, at: Self.now)
       #expect(object["metadata"]?["managedFields"]?.array?.count == 10)

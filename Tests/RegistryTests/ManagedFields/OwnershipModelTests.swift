@@ -5,12 +5,12 @@ import Testing
 
 @testable import Schemas
 
-/// Appliers and updaters of a ConfigMap's entries, as Kubernetes' documentation of server-side
-/// apply describes them: who owns what, told with plain sets.
+/// A reference model of the ownership of a ConfigMap's entries, built from plain sets. It follows
+/// Kubernetes' documentation of server-side apply.
 private struct OwnershipModel {
-  /// One entry is never contested: the map stays, and the account is never empty.
+  /// No other manager changes this entry, so the map and `managedFields` are never empty.
   var values = ["z": "1"]
-  /// Keys by manager; updaters have a name of their own.
+  /// The owned keys, by manager. Updaters and appliers have different names.
   var owned: [String: Set<String>] = ["base": ["z"]]
 
   mutating func update(by name: String, _ key: String, _ value: String?) {
@@ -20,47 +20,49 @@ private struct OwnershipModel {
     if value != nil { owned[name, default: []].insert(key) }
   }
 
-  /// Keys that others have with another value.
+  /// Applies the values and returns the conflicts: keys that other managers own with a different
+  /// value.
   mutating func apply(
-    by name: String, _ wanted: [String: String], force: Bool
+    by name: String, _ desired: [String: String], force: Bool
   ) -> Set<String> {
     var next = self
-    let changed = Set(wanted.keys.filter { values[$0] != wanted[$0] })
+    let changed = Set(desired.keys.filter { values[$0] != desired[$0] })
     let others = next.owned.filter { $0.key != name }
     let conflicts = others.values.reduce(into: Set<String>()) {
       $0.formUnion($1.intersection(changed))
     }
     guard conflicts.isEmpty || force else { return conflicts }
-    let lost = next.owned[name, default: []].subtracting(wanted.keys)
+    let lost = next.owned[name, default: []].subtracting(desired.keys)
     for key in lost where !others.values.contains(where: { $0.contains(key) }) {
       next.values[key] = nil
     }
     for manager in others.keys { next.owned[manager]?.subtract(changed) }
-    for (key, value) in wanted { next.values[key] = value }
-    next.owned[name] = Set(wanted.keys)
+    for (key, value) in desired { next.values[key] = value }
+    next.owned[name] = Set(desired.keys)
     self = next
     return []
   }
 }
 
-@Suite struct `Appliers and updaters against the documentation` {
+@Suite struct `Field ownership compared with a reference model` {
   @Test(arguments: UInt64(0)..<200)
-  func `own what they should`(seed: UInt64) throws {
+  func `ownership matches the model after random applies and updates`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     var object = AppliedObject(.configMap)
     var model = OwnershipModel()
-    #expect(try applied(&object, model.values, "base", false) == [])
+    #expect(try applyValues(&object, model.values, "base", false) == [])
     for step in 0..<30 {
       let keys = ["a", "b", "c", "d"]
       let key = keys[random.below(4)]
       let value = "\(random.below(3))"
       if random.chance(Ratio(3, in: 5)) {
-        var wanted: [String: String] = [:]
-        for key in keys where random.chance(Ratio(1, in: 2)) { wanted[key] = "\(random.below(3))" }
+        var desired: [String: String] = [:]
+        for key in keys where random.chance(Ratio(1, in: 2)) { desired[key] = "\(random.below(3))" }
         let name = "m\(random.below(3))"
         let force = random.chance(Ratio(1, in: 3))
-        let expected = model.apply(by: name, wanted, force: force)
-        #expect(try applied(&object, wanted, name, force) == expected, "seed \(seed) step \(step)")
+        let expected = model.apply(by: name, desired, force: force)
+        #expect(
+          try applyValues(&object, desired, name, force) == expected, "seed \(seed) step \(step)")
       } else {
         let isRemoval = random.chance(Ratio(1, in: 3))
         let name = "u\(random.below(2))"
@@ -73,12 +75,12 @@ private struct OwnershipModel {
     }
   }
 
-  /// The keys of the conflicts.
-  private func applied(
-    _ object: inout AppliedObject, _ wanted: [String: String], _ name: String, _ force: Bool
+  /// Applies the values and returns the conflicting keys.
+  private func applyValues(
+    _ object: inout AppliedObject, _ desired: [String: String], _ name: String, _ force: Bool
   ) throws -> Set<String> {
     let data = JSONObject(
-      wanted.sorted { $0.key < $1.key }
+      desired.sorted { $0.key < $1.key }
         .map { JSONObject.Member(name: $0.key, value: .string($0.value)) })
     do {
       try object.apply(

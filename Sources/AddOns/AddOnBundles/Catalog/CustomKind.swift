@@ -9,10 +9,10 @@ struct CustomKind: SchemaParts {
   var shortNames: JSONValue = []
   var categories: JSONValue = []
   let spec: JSONValue
-  /// With this schema the kind has the subresource `status`.
+  /// The status schema. If it is set, the kind has the `status` subresource.
   var status: JSONValue?
-  /// These further fields of the version, such as `additionalPrinterColumns`, are merged in.
-  var more: JSONValue = [:]
+  /// Additional fields of the version, such as `additionalPrinterColumns`.
+  var extraFields: JSONValue = [:]
 
   /// The CustomResourceDefinition.
   var definition: JSONValue {
@@ -25,19 +25,19 @@ struct CustomKind: SchemaParts {
       "apiextensions.k8s.io/v1", "CustomResourceDefinition", name: "\(plural).\(group)")
     return address.object([
       "spec": [
-        "group": .string(group), "scope": "Namespaced", "names": names, "versions": [served],
+        "group": .string(group), "scope": "Namespaced", "names": names, "versions": [servedVersion],
       ]
     ])
   }
 
-  private var served: JSONValue {
-    // Merging leaves out what is null.
+  private var servedVersion: JSONValue {
+    // Merging omits null fields.
     let schema = Self.object(["spec": spec, "status": status ?? .null], required: ["spec"])
     let fields: JSONValue = [
       "name": .string(version), "served": true, "storage": true,
       "schema": ["openAPIV3Schema": schema],
       "subresources": status.map { _ in ["status": [:]] } ?? .null,
     ]
-    return JSONMergePatch.apply(fields, to: more)
+    return JSONMergePatch.apply(fields, to: extraFields)
   }
 }

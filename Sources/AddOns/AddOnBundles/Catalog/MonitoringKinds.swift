@@ -2,8 +2,8 @@ import JSON
 
 /// The kinds of prometheus-operator that the monitor reads.
 ///
-/// The schemas check the types of the main fields and keep all others, so that any chart applies.
-/// The monitor tells by an Event of a field that it does not support.
+/// The schemas check the types of the main fields and preserve all others, so that any chart can be
+/// applied. The monitor reports unsupported fields with an Event.
 enum MonitoringKinds: SchemaParts {
   static let group = "monitoring.coreos.com"
 
@@ -30,10 +30,11 @@ enum MonitoringKinds: SchemaParts {
     ])
     let endpoint = openObject([
       "port": text, "scheme": text, "path": text, "interval": text, "scrapeTimeout": text,
-      "honorLabels": truth, "honorTimestamps": truth, "params": map(of: list(of: text)),
+      "honorLabels": boolean, "honorTimestamps": boolean, "params": map(of: list(of: text)),
       "relabelings": list(of: step), "metricRelabelings": list(of: step),
     ])
-    // This one is closed, since a selector with a misspelt field would select everything.
+    // Unknown fields are not preserved here, because a selector with a misspelled field would
+    // select everything.
     let selector: JSONValue = [
       "type": "object",
       "properties": [
@@ -42,7 +43,7 @@ enum MonitoringKinds: SchemaParts {
     ]
     let fields: JSONValue = [
       "selector": selector,
-      "namespaceSelector": openObject(["any": truth, "matchNames": list(of: text)]),
+      "namespaceSelector": openObject(["any": boolean, "matchNames": list(of: text)]),
       "jobLabel": text, "podTargetLabels": list(of: text), "sampleLimit": ["type": "integer"],
       endpoints: list(of: endpoint),
     ]
@@ -50,7 +51,8 @@ enum MonitoringKinds: SchemaParts {
   }
 
   private static var ruleGroups: JSONValue {
-    // This one is closed, since a rule with a misspelt `for` would fire at once.
+    // Unknown fields are not preserved here, because a rule with a misspelled `for` would fire
+    // immediately.
     let rule: JSONValue = [
       "type": "object", "required": ["expr"],
       "properties": [
@@ -73,7 +75,9 @@ enum MonitoringKinds: SchemaParts {
       "receiver": text, "groupBy": list(of: text), "matchers": list(of: matcher),
       "repeatInterval": text, "routes": list(of: openObject(["receiver": text])),
     ])
-    let webhook = openObject(["url": text, "sendResolved": truth, "maxAlerts": ["type": "integer"]])
+    let webhook = openObject([
+      "url": text, "sendResolved": boolean, "maxAlerts": ["type": "integer"],
+    ])
     let receiver = openObject(
       ["name": text, "webhookConfigs": list(of: webhook)], required: ["name"])
     return openObject(["route": route, "receivers": list(of: receiver)])

@@ -5,7 +5,7 @@ public import KubeClient
 import KubeClientCore
 import Linux
 
-/// An image could not be built.
+/// An error that prevents an image from being built.
 public struct BuildFailure: Error, CustomStringConvertible {
   public let description: String
 
@@ -18,16 +18,17 @@ extension APIClient {
   /// Builds a local directory in a Job of the namespace.
   /// `progress` gets each line of the build's log.
   ///
-  /// The build may take an hour. The caller needs the rights of the role `edit` in the namespace.
+  /// The build may take up to an hour. The caller needs the permissions of the role `edit` in the
+  /// namespace.
   public func buildImage(
-    _ recipe: BuildRecipe, from context: BuildContext, in namespace: String,
+    _ spec: BuildSpec, from context: BuildContext, in namespace: String,
     progress: (String) -> Void
   ) async throws -> BuildResult {
-    _ = try ImageReference("\(ClusterRegistry.name)/\(namespace)/\(recipe.repository)")
-    let job = try await startBuild(of: recipe, in: namespace, progress: progress)
+    _ = try ImageReference("\(ClusterRegistry.name)/\(namespace)/\(spec.repository)")
+    let job = try await startBuild(of: spec, in: namespace, progress: progress)
     let run: StepRun?
     do {
-      run = try await followStep(job, tell: progress) { pod, container in
+      run = try await followStep(job, report: progress) { pod, container in
         guard container == "receive" else { return }
         progress("sending \(context.summary)")
         try await attach(to: container, ofPod: pod, sending: context.archive)
@@ -41,7 +42,7 @@ extension APIClient {
     guard case .failed(let reason, _) = run?.outcome else {
       throw BuildFailure("\(job) was deleted before the build completed")
     }
-    throw BuildFailure("failed to build \(context.folder): \(reason)")
+    throw BuildFailure("failed to build \(context.directory): \(reason)")
   }
 
   /// Reads the toolbox, and throws if the add-on `pipelines` is not enabled.
@@ -49,7 +50,7 @@ extension APIClient {
     do {
       if let found = try await get(Toolbox.address.path).flatMap(Toolbox.init) { return found }
     } catch {
-      // The right to read the toolbox comes and goes with it.
+      // The permission to read the toolbox exists only while the add-on is enabled.
       guard error.status == 403 else { throw error }
     }
     throw BuildFailure(
@@ -57,12 +58,12 @@ extension APIClient {
         + "on a control plane host, run: keelson addon enable pipelines")
   }
 
-  private func startBuild(of recipe: BuildRecipe, in namespace: String, progress: (String) -> Void)
+  private func startBuild(of spec: BuildSpec, in namespace: String, progress: (String) -> Void)
     async throws
     -> ObjectAddress
   {
     let toolbox = try await toolbox()
-    var sent = recipe
+    var sent = spec
     sent.dockerfile = BuildContext.uploadedDockerfile
     var step = StepJob(
       "build", containers: [toolbox.receiver, toolbox.builder(of: sent, namespace: namespace)])
@@ -81,7 +82,7 @@ extension APIClient {
     }
     let name = "build-" + String(Machine.randomWord() >> 24, radix: 36)
     let job = ObjectAddress("batch/v1", "Job", namespace: namespace, name: name)
-    // The Job goes by itself if this process is killed.
+    // The TTL deletes the Job if this process is killed.
     let fields = step.fields(with: toolbox).merging(["spec": ["ttlSecondsAfterFinished": 300]])
     try await perform(.create(job, fields))
     return job

@@ -6,12 +6,12 @@ import HTTP
 import Linux
 import Transport
 
-/// Serves `POST /collect` over HTTPS, to the cluster's administrators alone.
+/// Serves `POST /collect` over HTTPS, only to cluster administrators.
 final class ControlPort: HTTPServerDelegate {
-  private let collector: GarbageCollector
+  private let collector: RegistryGarbageCollector
   private var server: HTTPServer?
 
-  init(collector: GarbageCollector, loop: EventLoop, logger: Logger) throws {
+  init(collector: RegistryGarbageCollector, loop: EventLoop, logger: Logger) throws {
     self.collector = collector
     let certificates = PodLayout.certificates
     let credentials = TLSCredentials(
@@ -45,15 +45,15 @@ final class ControlPort: HTTPServerDelegate {
   }
 
   func requestClosed(on stream: HTTPStreamID) {
-    // The collection goes on, and its answer is dropped.
+    // The garbage collection continues, and its response is dropped.
   }
 
-  // MARK: - No calls
+  // MARK: - gRPC (not supported)
 
   func callOpened(_ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer)
     -> CallAdmission
   {
-    .refuse(GRPCStatus(.unimplemented, "this port is only for 'keelson registry collect'"))
+    .reject(GRPCStatus(.unimplemented, "this port is only for 'keelson registry collect'"))
   }
 
   func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}

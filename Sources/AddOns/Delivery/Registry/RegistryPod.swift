@@ -4,37 +4,39 @@ public import EventLoop
 import JSON
 import Linux
 
-/// The first process of the registry's container. It runs the reader and the writer, starts them
-/// anew when their certificate is renewed, and collects garbage.
+/// The init process of the registry's container. It runs the reader and the writer, restarts them
+/// when their certificate is renewed, and collects garbage.
 public final class RegistryPod {
   private let loop: EventLoop
   private let logger: Logger
   private let storage = RegistryStorage(PodLayout.storage)
-  private let collector: GarbageCollector
+  private let collector: RegistryGarbageCollector
   private let password: Bytes
   private var servers: [ServerRole: ServerProcess] = [:]
-  /// These servers were asked to end, and are finishing their requests.
-  private var dismissed: Set<ServerRole> = []
-  private var renewal: LoopTimer?
+  /// The servers that were sent SIGTERM and are finishing their requests.
+  private var terminating: Set<ServerRole> = []
+  private var restartTimer: LoopTimer?
   private var isStopping = false
   private var failure: (any Error)?
 
-  /// A renewal replaces several files, and the servers should see them all at once.
-  private static let settlingTime = Duration.milliseconds(500)
+  /// The delay before a restart. A renewal replaces several files, and the servers must see all of
+  /// them.
+  private static let debounceDelay = Duration.milliseconds(500)
 
   /// Throws if the password cannot be read, as outside of the add-on's pod.
   public init(retention: Retention, loop: EventLoop, logger: Logger) throws {
     self.loop = loop
     self.logger = logger
     password = try Files.read(PodLayout.password)
-    collector = GarbageCollector(storage: storage, retention: retention, loop: loop, logger: logger)
+    collector = RegistryGarbageCollector(
+      storage: storage, retention: retention, loop: loop, logger: logger)
   }
 
-  /// Serves until SIGTERM, and throws if a server ends unasked. Without an interval, garbage is
-  /// collected on demand only.
+  /// Serves until SIGTERM. Throws if a server exits unexpectedly. Without an interval, garbage is
+  /// collected only on demand.
   public func run(collectingEvery interval: Duration?) throws {
     // A pod that was deleted by force may still be writing.
-    let lock = try Files.open(PodLayout.storage, [.read, .folder])
+    let lock = try Files.open(PodLayout.storage, [.read, .directory])
     try lock.lock()
     Signal.pipe.ignore()
     let signals = try SignalSource([.child, .terminate, .interrupt], loop: loop, handler: received)
@@ -56,7 +58,8 @@ public final class RegistryPod {
     try lock.unlock()
   }
 
-  /// The writer checks the hash at each request. A random password needs no costly one.
+  /// Writes the password hash with a low cost: the writer checks it for each request, and the
+  /// password is random.
   private func hashPassword() throws {
     let input = try Files.open(PodLayout.password, .read)
     var specification = ProcessSpecification(
@@ -76,7 +79,8 @@ public final class RegistryPod {
     collector.writer = servers[.writer]
   }
 
-  /// A full volume may prevent a repair, and the registry has to start so that room can be made.
+  /// Repairs the storage, and only logs failures. A full volume may prevent a repair, and the
+  /// registry must start so that space can be freed.
   private func repairStorage() {
     do {
       for path in try storage.repair() {
@@ -94,22 +98,22 @@ public final class RegistryPod {
   // MARK: - Events
 
   private func received(_ signal: Signal) {
-    if signal == .child { return endingOnFailure(reap) }
+    if signal == .child { return stoppingOnFailure(reap) }
     isStopping = true
-    endingOnFailure(dismissServers)
+    stoppingOnFailure(terminateServers)
   }
 
   /// docker-registry reads its certificate and its CAs only when it starts.
   private func certificatesChanged() {
-    if let renewal { loop.cancel(renewal) }
-    renewal = loop.schedule(after: Self.settlingTime) { [self] in
+    if let restartTimer { loop.cancel(restartTimer) }
+    restartTimer = loop.schedule(after: Self.debounceDelay) { [self] in
       logger.info("certificates changed; restarting the registry servers")
-      endingOnFailure(dismissServers)
+      stoppingOnFailure(terminateServers)
     }
   }
 
-  private func dismissServers() throws {
-    for (role, server) in servers where dismissed.insert(role).inserted {
+  private func terminateServers() throws {
+    for (role, server) in servers where terminating.insert(role).inserted {
       try server.process.signal(.terminate)
     }
   }
@@ -119,7 +123,7 @@ public final class RegistryPod {
       guard let exit = try server.process.poll() else { continue }
       try server.readLog()
       servers[role] = nil
-      guard dismissed.remove(role) != nil else {
+      guard terminating.remove(role) != nil else {
         throw RegistryError.programFailed(
           "the registry \(role.rawValue) process", status: exit.shellCode)
       }
@@ -127,7 +131,7 @@ public final class RegistryPod {
     }
   }
 
-  private func endingOnFailure(_ work: () throws -> Void) {
+  private func stoppingOnFailure(_ work: () throws -> Void) {
     do {
       try work()
     } catch {

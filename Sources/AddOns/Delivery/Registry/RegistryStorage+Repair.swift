@@ -3,13 +3,15 @@ import Cryptography
 import ImageStoreCore
 import Linux
 
-/// docker-registry writes links and manifests in place. A kill can therefore empty a link that
-/// earlier images need, or leave half a manifest that the next push takes for a whole one.
+/// docker-registry writes links and manifests in place. If it is killed, it can leave an empty link
+/// that earlier images need, or a partial manifest that the next push treats as complete.
 extension RegistryStorage {
-  /// The server takes no larger manifest. Larger blobs come by a rename, and so are always whole.
+  /// The largest manifest that the server accepts. Larger blobs are renamed into place, so they are
+  /// always complete.
   private static let manifestBytesMax: UInt64 = 4 << 20
 
-  /// Mends what a killed writer has left, and returns the paths of it. No writer may be running.
+  /// Repairs the incomplete files of a killed writer, and returns their paths. No writer may be
+  /// running.
   func repair() throws -> [String] {
     let links = try links().filter { Files.exists($0.link) }
     var torn = try links.filter { try isEmpty($0.link) }.map { ($0.link, $0.digest) }
@@ -20,18 +22,18 @@ extension RegistryStorage {
     for (link, digest) in torn {
       try Files.replace(link, with: Bytes(digest.description), mode: 0o644)
     }
-    // A blob gets its first link only when it is whole.
+    // A blob gets its first link only when it is complete.
     let linked = Set(links.map(\.digest))
-    let halves = try blobs().filter { try !linked.contains($0.digest) && !isWhole($0) }
-    for blob in halves { try Files.removeTree(blob.path) }
-    return torn.map(\.0) + halves.map(\.data)
+    let partial = try blobs().filter { try !linked.contains($0.digest) && !isComplete($0) }
+    for blob in partial { try Files.removeTree(blob.path) }
+    return torn.map(\.0) + partial.map(\.data)
   }
 
   private func isEmpty(_ file: String) throws -> Bool {
     try Files.exists(file) && Files.status(file).size == 0
   }
 
-  private func isWhole(_ blob: Entry) throws -> Bool {
+  private func isComplete(_ blob: Entry) throws -> Bool {
     guard try Files.status(blob.data).size <= Self.manifestBytesMax else { return true }
     return ContentDigest(sha256: Digest.hash(try Files.read(blob.data), .sha256)) == blob.digest
   }

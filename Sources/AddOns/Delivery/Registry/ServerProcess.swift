@@ -20,19 +20,19 @@ final class ServerProcess {
     var specification = ProcessSpecification(
       "/usr/bin/docker-registry", ["serve", configurationFile])
     specification.descriptors = [nil, pipe.writer.rawValue, pipe.writer.rawValue]
-    // It would take a Service's variables, such as REGISTRY_PORT, for settings.
+    // docker-registry would interpret a Service's variables, such as REGISTRY_PORT, as settings.
     specification.environment = []
     process = try Process.spawn(specification)
     log = pipe.takeReader()
     self.storage = storage
     self.logger = logger
     source = try ReadSource(try log.duplicate(), loop: loop) { [weak self] outcome in
-      if case .success(let bytes) = outcome { self?.take(bytes) }
+      if case .success(let bytes) = outcome { self?.handleLog(bytes) }
     }
   }
 
-  /// Asks the process to stand still. Once all its threads do, this returns true, and `requests`
-  /// has all that it has logged. Its clients just wait meanwhile.
+  /// Sends SIGSTOP. Returns true once all threads have stopped; `requests` then includes everything
+  /// that the process has logged. Its clients wait in the meantime.
   func pause() throws -> Bool {
     try process.signal(.stop)
     let threads = try Files.list("/proc/\(process.pid)/task").compactMap { Int32($0) }
@@ -47,21 +47,21 @@ final class ServerProcess {
     try process.signal(.continue)
   }
 
-  /// Reads all that is in the pipe now.
+  /// Reads all available data from the log pipe.
   func readLog() throws(Errno) {
     do throws(Errno) {
-      while case let bytes = try log.read(64 << 10), !bytes.isEmpty { take(bytes) }
+      while case let bytes = try log.read(64 << 10), !bytes.isEmpty { handleLog(bytes) }
     } catch {
       guard error == .wouldBlock else { throw error }
     }
   }
 
-  private func take(_ bytes: Bytes) {
+  private func handleLog(_ bytes: Bytes) {
     var effects: [RequestLog.Effect] = []
     requests.receive(bytes, at: Machine.now(), into: &effects)
     for effect in effects {
       switch effect {
-      case .note(let text): logger.info(text)
+      case .log(let text): logger.info(text)
       case .markUsed(let digest):
         do {
           try storage.markUsed(digest)

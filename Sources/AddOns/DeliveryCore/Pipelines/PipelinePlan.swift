@@ -5,8 +5,8 @@ import KubeClientCore
 
 /// The next writes for one pipeline: its watcher, a release of each new commit, and its status.
 ///
-/// The watcher is a Job that ends when it has news, so it needs no right in the API to tell them.
-/// Then the next one takes its place.
+/// The watcher is a Job that exits when it sees a new commit, so it needs no API permissions to
+/// report it. A new watcher then replaces it.
 struct PipelinePlan {
   private(set) var writes: [APIWrite] = []
   private(set) var wakeTime: WallTime?
@@ -14,49 +14,50 @@ struct PipelinePlan {
   private let releases: [Release]
   private var watch: Watch
 
-  /// The part of the status that the watchers hand on to each other.
+  /// The part of the status that persists from one watcher to the next.
   private struct Watch {
-    /// This counts the watchers, and names the present one.
+    /// The sequence number of the current watcher, which is part of its name.
     var round: Int64
-    /// The branch was at this commit when it was last seen.
+    /// The last observed commit of the branch.
     var commit: String?
-    /// The last watcher has failed with these words.
+    /// The error message of the last watcher, if it failed.
     var failure: String?
   }
 
-  /// Watchers that fail one after the other begin at least so far apart.
+  /// The minimum interval between the starts of consecutively failing watchers.
   private static let retryMilliseconds: Int64 = 10_000
 
   private var pipeline: Pipeline { view.pipeline }
   private var watcherName: String { pipeline.object.jobName(for: "watch-\(watch.round)") }
 
-  init(_ view: PipelineView, releases: [Release], refusal: String?) {
+  init(_ view: PipelineView, releases: [Release], rejection: String?) {
     let (object, stored) = (view.pipeline.object, view.pipeline.object.at("status", "watch"))
     self.view = view
     self.releases = releases
     watch = Watch(
       round: stored["round"]?.int64 ?? 0, commit: stored["commit"]?.string,
       failure: stored["failure"]?.string)
-    var hindrance = refusal
+    var blocker = rejection
     if object.at("status", "observedGeneration") != object.at("metadata", "generation") {
       nextRound(failure: nil)
     } else if let run = view.run(ofJob: watcherName) {
-      take(run)
-      if case .running(let text?) = run.outcome { hindrance = text }
+      handle(run)
+      if case .running(let text?) = run.outcome { blocker = text }
     }
-    let status = status(problem: hindrance ?? watch.failure)
+    let status = status(problem: blocker ?? watch.failure)
     if status != object.at("status") {
-      writes.append(.status(pipeline.address, status, seen: object))
+      writes.append(.status(pipeline.address, status, observed: object))
     }
     replaceWatchers()
   }
 
-  private mutating func take(_ run: StepRun) {
+  private mutating func handle(_ run: StepRun) {
     switch run.outcome {
     case .running: break
     case .succeeded:
       let (commit, newest) = (run.result(of: "watch"), releases.last)
-      // A hook may have been quicker, or the last plan was cut short behind this write.
+      // A hook may have created the release already, or the last plan was interrupted after this
+      // write.
       if ![watch.commit, newest?.revision, newest?.status.commit?.id].contains(commit) {
         writes.append(pipeline.startRelease(of: commit, after: releases))
       }
@@ -76,8 +77,8 @@ struct PipelinePlan {
 
   private var retryTime: WallTime {
     let text = view.object(of: .jobs, named: watcherName)?.at("metadata", "creationTimestamp")
-    let began = text?.string.flatMap(WallTime.init(rfc3339:))?.milliseconds ?? 0
-    return WallTime(milliseconds: began + Self.retryMilliseconds)
+    let createdAt = text?.string.flatMap(WallTime.init(rfc3339:))?.milliseconds ?? 0
+    return WallTime(milliseconds: createdAt + Self.retryMilliseconds)
   }
 
   private mutating func nextRound(failure: String?) {
@@ -93,23 +94,24 @@ struct PipelinePlan {
     guard pipeline.pollSeconds > 0, !watchers.contains(where: { $0.name == watcherName }) else {
       return
     }
-    // A first failure is news at once. After it, any commit is news, and further failures are not.
+    // The first failure is reported immediately. After a failure, any commit is reported, and
+    // further failures are retried.
     let job =
       watch.failure == nil
       ? view.jobs.watch(known: watch.commit, tries: 1) : view.jobs.watch(known: nil, tries: 10)
     writes.append(view.create(job, named: watcherName, owner: pipeline.object))
   }
 
-  /// The status repeats that of the newest release that has begun.
+  /// Returns the pipeline's status, which mirrors that of the newest started release.
   private func status(problem: String?) -> JSONValue {
     let shown = releases.last { $0.status.phase != .pending }
     let message = problem.map { "cannot watch the repository: \($0)" } ?? shown?.status.message
     return (shown?.status.json ?? .null).merging([
       "observedGeneration": pipeline.object.at("metadata", "generation"),
       "release": .text(shown?.name), "message": .text(message),
-      "lastNumber": .whole(pipeline.lastNumber(of: releases)),
+      "lastNumber": .integer(pipeline.lastNumber(of: releases)),
       "watch": [
-        "round": .whole(watch.round), "commit": .text(watch.commit),
+        "round": .integer(watch.round), "commit": .text(watch.commit),
         "failure": .text(watch.failure),
       ],
     ])

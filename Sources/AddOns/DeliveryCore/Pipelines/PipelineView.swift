@@ -3,11 +3,11 @@ import ControllerRuntimeCore
 import JSON
 import KubeClientCore
 
-/// One pipeline and the objects around it, at the time of a decision.
+/// One pipeline and its related objects, at the time of a decision.
 struct PipelineView {
   let pipeline: Pipeline
   let toolbox: Toolbox
-  let cache: ObjectCache
+  let cache: ControllerCache
   let now: WallTime
 
   var jobs: PipelineJobs { PipelineJobs(pipeline: pipeline, toolbox: toolbox) }
@@ -41,10 +41,11 @@ struct PipelineView {
   func create(_ job: StepJob, named name: String, owner: JSONValue) -> APIWrite {
     .create(
       FollowedCollection.jobs.address(of: name, in: pipeline.namespace),
-      job.fields(with: toolbox).merging(owner.ownership))
+      job.fields(with: toolbox).merging(owner.ownerMetadata))
   }
 
-  /// All Events are about the pipeline, so that `kubectl describe` tells its whole story.
+  /// Returns an Event about the pipeline. All Events refer to it, so that `kubectl describe` shows
+  /// the full history.
   func event(_ reason: String, _ message: String, isWarning: Bool) -> APIWrite {
     .event(about: pipeline.object, reason: reason, message: message, isWarning: isWarning, at: now)
   }
@@ -60,9 +61,9 @@ extension FollowedCollection {
   static let pods = Self("v1", "Pod", label: Toolbox.label)
 }
 
-extension ObjectCache {
+extension ControllerCache {
   /// Returns the namespace whose pipelines may run their tests in this one.
-  func tester(in namespace: String) -> String? {
+  func allowedTestSource(in namespace: String) -> String? {
     object(of: .namespaces, named: namespace)?.annotation(Pipeline.testsAnnotation)
   }
 }

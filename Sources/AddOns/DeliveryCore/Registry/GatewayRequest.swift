@@ -2,23 +2,24 @@ public import Base
 public import HTTP
 public import JSON
 
-/// A pod's request to the registry's gateway, which stands in for the registry's one password.
+/// A pod's request to the registry gateway, which authenticates pods so that they do not need the
+/// registry's password.
 ///
-/// The pod proves its namespace by a token. It may pull every image, as it may run every image,
-/// and push to the repositories below `NAMESPACE/`. It may neither delete nor list repositories.
+/// The pod proves its namespace with a token. It may pull any image, because it may run any image,
+/// and push to the repositories under `NAMESPACE/`. It may not delete or list repositories.
 public struct GatewayRequest: Sendable {
   private let head: HTTP1RequestHead
 
-  /// A token for this audience is of no use at the API server.
+  /// The token audience. The API server does not accept tokens for this audience.
   public static let audience = "keelson.dev/registry"
 
-  private static let passedFields: Set<Bytes> = [
+  private static let forwardedFields: Set<Bytes> = [
     "host", "accept", "range", "content-type", "content-length", "content-range",
     "transfer-encoding",
   ]
 
-  /// The gateway answers a request by itself.
-  public struct Refusal: Error, Hashable, Sendable {
+  /// An error response from the gateway itself.
+  public struct Rejection: Error, Hashable, Sendable {
     public let status: StatusCode
     let message: String
 
@@ -27,16 +28,17 @@ public struct GatewayRequest: Sendable {
       self.message = message
     }
 
-    /// The whole answer, with an error as the OCI distribution specification has it.
+    /// The complete HTTP response, with an error in the format of the OCI distribution
+    /// specification.
     public var encoded: Bytes {
       let body: JSONValue = ["errors": [["code": "DENIED", "message": .string(message)]]]
       let fields: HeaderFields = [
         "content-type": "application/json", "www-authenticate": #"Basic realm="keelson""#,
       ]
-      var answer = ByteBuffer()
+      var response = ByteBuffer()
       HTTP1Writer.writeResponse(
-        status, fields, body: Bytes(body.text()), keepAlive: false, into: &answer)
-      return answer.take()
+        status, fields, body: Bytes(body.text()), keepAlive: false, into: &response)
+      return response.take()
     }
   }
 
@@ -44,13 +46,13 @@ public struct GatewayRequest: Sendable {
     self.head = head
   }
 
-  /// Returns the TokenReview that tells who is calling. The token comes as the password.
-  public func review() throws(Refusal) -> JSONValue {
+  /// Returns the TokenReview that identifies the caller. The token is sent as the password.
+  public func review() throws(Rejection) -> JSONValue {
     let words = head.fields["authorization"]?.text.split(byte: " ") ?? []
     guard words.count == 2, words[0] == "Basic", let login = Base64.decode(String(words[1])),
       let token = login.text.split(byte: ":").last
     else {
-      throw Refusal(.unauthorized, "log in with a pod's service account token as the password")
+      throw Rejection(.unauthorized, "log in with a pod's service account token as the password")
     }
     return [
       "apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview",
@@ -58,14 +60,14 @@ public struct GatewayRequest: Sendable {
     ]
   }
 
-  /// Throws unless the answered review names a caller who may make this request.
-  public func authorize(by review: JSONValue) throws(Refusal) {
+  /// Throws unless the completed review identifies a caller that may make this request.
+  public func authorize(by review: JSONValue) throws(Rejection) {
     let status = review["status"]
     let user = status?["user"]?["username"]?.string?.split(byte: ":") ?? []
     guard status?["authenticated"] == true, status?["audiences"] == [.string(Self.audience)],
       user.count == 4, user.starts(with: ["system", "serviceaccount"])
     else {
-      throw Refusal(.unauthorized, "the token is not valid for the audience \(Self.audience)")
+      throw Rejection(.unauthorized, "the token is not valid for the audience \(Self.audience)")
     }
     let namespace = user[2]
     let isAllowed =
@@ -75,14 +77,15 @@ public struct GatewayRequest: Sendable {
       default: false
       }
     guard isAllowed else {
-      throw Refusal(
+      throw Rejection(
         .forbidden, "this pod may only pull images and push to repositories under \(namespace)/")
     }
   }
 
-  /// Returns the head that goes to the registry, which then takes no further request.
+  /// Returns the request head for the registry. It closes the connection, so that no further
+  /// request can follow.
   public func forwardedHead(password: Bytes) -> Bytes {
-    var fields = HeaderFields(head.fields.filter { Self.passedFields.contains($0.name) })
+    var fields = HeaderFields(head.fields.filter { Self.forwardedFields.contains($0.name) })
     let login = Base64.encode(Bytes("\(ServerRole.user):\(password.text)"))
     fields.append("authorization", Bytes("Basic \(login)"))
     fields.append("connection", "close")
@@ -91,15 +94,14 @@ public struct GatewayRequest: Sendable {
     return buffer.take()
   }
 
-  /// Frames a part of the body as the head has announced it. Nil stands for the body's end.
+  /// Frames a part of the body as the head specifies. Nil marks the end of the body.
   public func write(_ part: Bytes?, into buffer: inout ByteBuffer) {
     guard head.fields["transfer-encoding"] != nil else { return buffer.write(part ?? Bytes()) }
     guard let part else { return HTTP1Writer.writeLastChunk(into: &buffer) }
     HTTP1Writer.writeChunk(part, into: &buffer)
   }
 
-  /// The parts of the repository's name. There are none if the registry might read the path in
-  /// another way than this code does.
+  /// The components of the repository name. Empty if the registry might parse the path differently.
   private var repository: [Substring] {
     let path = head.target.text.prefix { $0 != "?" }
     let parts = path.split(byte: "/", omittingEmptySubsequences: false).dropFirst(2)

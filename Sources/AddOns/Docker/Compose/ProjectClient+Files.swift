@@ -13,18 +13,19 @@ extension ProjectClient {
     do {
       if let pod = workload.placeholderWithCopy { try await reserve(pod, waitsForQuota: true) }
     } catch let failure as APIFailure {
-      throw workload.lossOfFiles(if: "started", failure)
+      throw workload.fileLossError(if: "started", failure)
     }
     try await remove([workload.address])
   }
 
-  /// Creates the placeholder, unless a quota has room for it only in place of the service's pods.
+  /// Creates the placeholder, unless a quota allows it only as a replacement for the service's
+  /// pods.
   func reserveFiles(ofActive workload: ServiceWorkload, before change: String) async throws {
     guard !workload.containers.isEmpty, let pod = workload.placeholder else { return }
     do {
       try await reserve(pod, waitsForQuota: false)
     } catch let failure as APIFailure {
-      if !failure.isQuotaFull { throw workload.lossOfFiles(if: change, failure) }
+      if !failure.isQuotaFull { throw workload.fileLossError(if: change, failure) }
     }
   }
 
@@ -32,14 +33,14 @@ extension ProjectClient {
   func reserveFiles(ofStopped workload: ServiceWorkload) async throws {
     guard let pod = workload.placeholder, try await !updatePlaceholder(pod) else { return }
     if workload.isStopped {
-      tell(
+      report(
         "warning: \(workload.name) has lost its files outside of volumes "
           + "if pod \(pod.name) has been missing for five minutes")
     }
     do {
       try await reserve(pod, waitsForQuota: true)
     } catch let failure as APIFailure {
-      throw Finding(
+      throw ComposeFinding(
         at: workload.name,
         "stopped, and loses its files outside of volumes unless `start` or another `stop` "
           + "succeeds within five minutes: \(failure)")
@@ -56,7 +57,8 @@ extension ProjectClient {
     }
   }
 
-  /// Returns false if the placeholder must be created. One for other files is deleted.
+  /// Updates the placeholder. Returns false if it must be created. A placeholder for other files is
+  /// deleted.
   private func updatePlaceholder(_ pod: JSONValue) async throws -> Bool {
     guard let found = try await client.get(pod.address.path) else { return false }
     guard found.isPlaceholder(like: pod) else {
@@ -71,8 +73,8 @@ extension ProjectClient {
 }
 
 extension ServiceWorkload {
-  fileprivate func lossOfFiles(if change: String, _ failure: APIFailure) -> Finding {
-    Finding(
+  fileprivate func fileLossError(if change: String, _ failure: APIFailure) -> ComposeFinding {
+    ComposeFinding(
       at: name,
       "not \(change), because it could lose its files (`compose rm --stop` discards them): "
         + "\(failure)")

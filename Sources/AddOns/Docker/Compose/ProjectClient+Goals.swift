@@ -7,8 +7,8 @@ import Linux
 import Objects
 
 extension ProjectClient {
-  /// Waits for a goal. An error starts with `place`.
-  func reach(_ goal: Goal, at place: String, named name: String? = nil) async throws {
+  /// Waits until a service reaches a goal. Error messages start with `location`.
+  func waitFor(_ goal: Goal, at location: String, named name: String? = nil) async throws {
     let deadline = Machine.now() + min(goal.healthTimeout ?? timeout, timeout)
     var interval = goal.failureLimit?.time ?? timeout
     var progress: Goal.Progress
@@ -25,15 +25,16 @@ extension ProjectClient {
       }
     } while !progress.isFinal && Machine.now() < deadline
     switch progress {
-    case .reached(let state): tell("\(name ?? place) \(state)")
-    case .failed(let reason): throw Finding(at: place, "not \(goal.word): \(reason)")
+    case .reached(let state): report("\(name ?? location) \(state)")
+    case .failed(let reason): throw ComposeFinding(at: location, "not \(goal.stateName): \(reason)")
     case .waiting(let state):
-      throw Finding(
-        at: place, "timed out waiting for the service to be \(goal.word); last status: \(state)")
+      throw ComposeFinding(
+        at: location,
+        "timed out waiting for the service to be \(goal.stateName); last status: \(state)")
     }
   }
 
-  /// Waits for a controller to create the missing pod, and fails if the server refuses that pod.
+  /// Waits for a controller to create the missing pod. Fails if the server rejects that pod.
   private func awaitPod(of goal: Goal) async throws -> Goal.Progress {
     let progress = try await progress(of: goal, within: Self.quotaDelayMax) { $0 != .missingPod }
     guard progress == .missingPod else { return progress }
@@ -41,15 +42,17 @@ extension ProjectClient {
       return .failed("the service has been stopped or removed")
     }
     // A terminating pod can delay its successor, and counts against a quota.
-    guard !workload.containers.contains(where: \.isLeaving) else { return progress }
-    return await refusal(of: workload.pod, isReplacement: false).map { .failed($0) } ?? progress
+    guard !workload.containers.contains(where: \.isTerminating) else { return progress }
+    return await rejectionReason(of: workload.pod, isReplacement: false).map { .failed($0) }
+      ?? progress
   }
 
-  /// Returns the message of a health check that has failed so often. Only Events have that count.
+  /// Returns the message of a health check that has failed at least `count` times. Only Events have
+  /// that count.
   private func checkFailure(of goal: Goal, atLeast count: Int64) async throws -> String? {
     for pod in try await client.list(path("pods", of: [goal.service]))
     where pod.condition("Ready")["status"] != "True" && !pod.isBeingDeleted {
-      let events = try await visible(
+      let events = try await listIfPermitted(
         "/api/v1/namespaces/\(pod.namespace)/events?fieldSelector=reason%3DUnhealthy,involvedObject.uid%3D\(pod.uid)"
       )
       if events.reduce(0, { $0 + ($1["count"]?.int64 ?? 1) }) >= count {
@@ -63,20 +66,20 @@ extension ProjectClient {
   public func awaitHealth(of workloads: [ServiceWorkload]) async throws {
     try await concurrently(workloads) { workload in
       let goal = Goal(.healthy, of: workload)
-      // A container that fails at once is reported as running first.
+      // A container that fails immediately is reported as running first.
       let early = try await progress(of: goal, within: .seconds(1)) {
         if case .failed = $0 { true } else { false }
       }
       if case .failed(let reason) = early {
-        throw Finding(at: workload.name, "not \(goal.word): \(reason)")
+        throw ComposeFinding(at: workload.name, "not \(goal.stateName): \(reason)")
       }
-      try await reach(goal, at: workload.name)
+      try await waitFor(goal, at: workload.name)
     }
     // A service may have failed while another was still starting.
     let containers = try await client.list(path("pods", of: [])).map(Container.init)
     for goal in workloads.map({ Goal(.healthy, of: $0) }) {
       if case .failed(let reason) = goal.progress(containers) {
-        throw Finding(at: goal.service, "not \(goal.word): \(reason)")
+        throw ComposeFinding(at: goal.service, "not \(goal.stateName): \(reason)")
       }
     }
   }

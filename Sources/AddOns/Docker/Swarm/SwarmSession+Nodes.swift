@@ -4,7 +4,7 @@ import KubeClient
 import KubeClientCore
 
 extension SwarmSession {
-  /// A drain only begins here: the tasks end within their grace periods.
+  /// Updates a node. It does not wait for a drain: the tasks exit within their grace periods.
   public func update(
     _ node: SwarmNode, to availability: SwarmNode.Availability?, adding: [String],
     removing: [String]
@@ -28,6 +28,6 @@ extension SwarmSession {
   }
 
   func repairMesh(in state: SwarmState) async throws {
-    for write in RoutingMesh(state).repairs { try await client.perform(write) }
+    for write in RoutingMesh(state).repairWrites { try await client.perform(write) }
   }
 }

@@ -7,13 +7,14 @@ import Linux
 import MesosCore
 public import Transport
 
-/// The shell around a `Master`: it serves Mesos' scheduler API on the loop's thread.
-public final class OffersServer: FrontService {
+/// The I/O layer around a `Master`. It serves the Mesos scheduler API on the event loop's thread.
+public final class OffersServer: AddOnService {
   private let controller: APIController<Master>
-  private var calls: [CallID: FrontCall] = [:]
+  private var calls: [CallID: AddOnCall] = [:]
   private var lastCall: CallID = 0
 
-  /// Begins to follow the cluster at once. A task that names no image runs in `defaultImage`.
+  /// Starts watching the cluster immediately. A task that specifies no image runs in
+  /// `defaultImage`.
   public init(defaultImage: String, client: APIClient, logger: Logger) {
     let master = Master(defaultImage: defaultImage, seed: Machine.randomWord())
     controller = APIController(master, client: client, logger: logger)
@@ -21,17 +22,18 @@ public final class OffersServer: FrontService {
     controller.start()
   }
 
-  /// A framework does nothing with its tasks that its user could not do with kubectl.
-  public func rights(for request: HTTPRequest) -> [AccessRight] {
+  /// Requires the permissions that the framework's user would need to manage its tasks with
+  /// kubectl.
+  public func permissions(for request: HTTPRequest) -> [AccessPermission] {
     guard request.path != "/health" else { return [] }
-    return ["create", "delete"].map { AccessRight($0, "pods", in: OfferNames.taskNamespace) }
+    return ["create", "delete"].map { AccessPermission($0, "pods", in: OfferNames.taskNamespace) }
   }
 
-  public func serve(_ call: FrontCall) {
+  public func serve(_ call: AddOnCall) {
     guard call.request.path != "/health" else {
       return call.respond(controller.decisions.hasRecovered ? .ok : .serviceUnavailable)
     }
-    if let (status, message) = call.request.refusal { return call.respond(status, text: message) }
+    if let (status, message) = call.request.rejection { return call.respond(status, text: message) }
     lastCall += 1
     calls[lastCall] = call
     call.onClose = { [self, id = lastCall] in
@@ -52,7 +54,7 @@ public final class OffersServer: FrontService {
       case .respond(let id, let status, let message):
         calls.removeValue(forKey: id)?.respond(status, text: message)
       case .beginStream(let id, let streamID):
-        calls[id]?.beginStream([
+        calls[id]?.startStream([
           "content-type": "application/json", "mesos-stream-id": Bytes(streamID),
         ])
       case .send(let id, let events): calls[id]?.send(RecordIO.encode(events))
@@ -63,8 +65,8 @@ public final class OffersServer: FrontService {
 }
 
 extension HTTPRequest {
-  /// This is the answer to a request that is no call of the scheduler API in JSON.
-  fileprivate var refusal: (status: UInt16, message: String)? {
+  /// The error response if the request is not a JSON call of the scheduler API.
+  fileprivate var rejection: (status: UInt16, message: String)? {
     guard path == "/api/v1/scheduler" || path == "/master/api/v1/scheduler" else {
       return (404, "only /api/v1/scheduler is served")
     }
@@ -77,7 +79,7 @@ extension HTTPRequest {
   }
 }
 
-extension FrontCall {
+extension AddOnCall {
   fileprivate func respond(_ status: UInt16, text: String) {
     respond(
       StatusCode(rawValue: status), ["content-type": "text/plain; charset=utf-8"],

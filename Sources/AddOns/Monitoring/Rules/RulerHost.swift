@@ -6,16 +6,16 @@ import KubeClientCore
 import Linux
 import MonitoringCore
 
-/// Runs a `Ruler` on the cluster's rules and samples. Every verb is for the loop's thread.
+/// Runs a `Ruler` on the cluster's rules and samples. Call all methods on the event loop's thread.
 final class RulerHost {
   private let host: CoreHost<Ruler>
   private var watches: [Task<Void, Never>] = []
-  /// This counts the posts and the writes that have begun and not ended.
+  /// The number of notifications and file writes in progress.
   private var unfinishedCount = 0
-  /// With two threads one slow group does not hold up the others.
+  /// Two threads, so that one slow group does not block the others.
   private let evaluators: WorkerPool
   private let writer: WorkerPool
-  private let poster: NotificationSender
+  private let sender: NotificationSender
   private let file: String
   private let storage: StorageHost
   private let client: APIClient
@@ -25,34 +25,36 @@ final class RulerHost {
   private static let stopTimeMax = Duration.seconds(3)
 
   init(
-    folder: String, externalURL: String, storage: StorageHost, client: APIClient, loop: EventLoop,
+    directory: String, externalURL: String, storage: StorageHost, client: APIClient,
+    loop: EventLoop,
     logger: Logger
   )
     throws(Errno)
   {
-    file = folder + "/alerts.json"
+    file = directory + "/alerts.json"
     let saved = Self.restore(file, logger: logger)
     host = CoreHost(Ruler(externalURL: externalURL, restoring: saved), on: loop)
     evaluators = try WorkerPool(threads: 2)
     writer = try WorkerPool(threads: 1)
-    poster = try NotificationSender(client: client, loop: loop)
+    sender = try NotificationSender(client: client, loop: loop)
     self.storage = storage
     self.client = client
     self.loop = loop
     self.logger = logger
-    host.carryOut { [unowned self] in perform($0) }
+    host.setEffectHandler { [unowned self] in perform($0) }
     follow("/apis/monitoring.coreos.com/v1/prometheusrules") { .rules($0) }
     follow("/apis/monitoring.coreos.com/v1alpha1/alertmanagerconfigs") { .configurations($0) }
   }
 
   func serve(on port: QueryPort) {
-    port.pages["/api/v1/alerts"] = { [host] _ in host.core.alertsPage }
-    port.pages["/api/v1/rules"] = { [host] parameters in
+    port.handlers["/api/v1/alerts"] = { [host] _ in host.core.alertsPage }
+    port.handlers["/api/v1/rules"] = { [host] parameters in
       host.core.rulesPage(type: parameters.first { $0.0 == "type" }?.1)
     }
   }
 
-  /// Runs the loop until the posts under way are noted in the file, so that none is repeated.
+  /// Runs the loop until the notifications in progress are recorded in the file, so that none is
+  /// sent twice.
   func stop() {
     for watch in watches { watch.cancel() }
     _ = loop.run(atMost: Self.stopTimeMax, until: { unfinishedCount == 0 })
@@ -73,8 +75,8 @@ final class RulerHost {
   private func follow(_ path: String, as event: @escaping @Sendable ([JSONValue]) -> Ruler.Event) {
     let host = LoopBound(host, on: loop)
     let watch = Task(executorPreference: loop) { [client, loop, logger] in
-      var (copy, isInterrupted, hasListed) = (CollectionCopy(), false, false)
-      for await change in client.follow(path) {
+      var (copy, isInterrupted, hasListed) = (CollectionCache(), false, false)
+      for await change in client.watchCollection(path) {
         if case .interrupted(let failure) = change {
           if !isInterrupted {
             logger.warn(
@@ -90,7 +92,7 @@ final class RulerHost {
           (isInterrupted, hasListed) = (false, true)
           ProcessProblems.set([], of: path)
           copy.apply(change)
-          loop.submit { [objects = copy.objects] in host.value.take(event(objects)) }
+          loop.submit { [objects = copy.objects] in host.value.enqueue(event(objects)) }
         }
       }
     }
@@ -103,13 +105,13 @@ final class RulerHost {
       host.wake(at: instant)
       ProcessProblems.set(host.core.problems, of: "notifications")
     case .save(let alerts): save(alerts)
-    case .complain(let complaint): tell(complaint)
+    case .warn(let warning): report(warning)
     case .evaluate(let evaluation):
       let snapshot = storage.snapshot()
       loop.offload(to: evaluators) {
         evaluation.run(over: snapshot)
       } completion: { [host] in
-        host.take(.evaluated($0))
+        host.enqueue(.evaluated($0))
       }
     case .append(let samples):
       for (labels, sample) in samples {
@@ -118,9 +120,9 @@ final class RulerHost {
       }
     case .post(let body, let webhook):
       unfinishedCount += 1
-      poster.post(body, to: webhook) { [self] answer in
+      sender.post(body, to: webhook) { [self] result in
         unfinishedCount -= 1
-        host.take(.posted(to: webhook, answer))
+        host.enqueue(.posted(to: webhook, result))
       }
     }
   }
@@ -135,17 +137,17 @@ final class RulerHost {
       }
     } completion: { [self] in
       unfinishedCount -= 1
-      host.take(.saved)
+      host.enqueue(.saved)
     }
   }
 
-  private func tell(_ complaint: Complaint) {
-    logger.warn(complaint.message, ["object": complaint.origin.description])
-    let path = "/api/v1/namespaces/\(complaint.origin.namespace)/events"
-    // The task needs no owner, since the request's timeout ends it.
+  private func report(_ warning: AlertingWarning) {
+    logger.warn(warning.message, ["object": warning.origin.description])
+    let path = "/api/v1/namespaces/\(warning.origin.namespace)/events"
+    // The task needs no owner, because the request's timeout bounds it.
     Task(executorPreference: loop) { [client, logger] in
       do {
-        try await client.create(complaint.event(at: Machine.wallTime()), in: path)
+        try await client.create(warning.event(at: Machine.wallTime()), in: path)
       } catch {
         logger.warn(
           "failed to create an Event that reports a rule or notification problem",

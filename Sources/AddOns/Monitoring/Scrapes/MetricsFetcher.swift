@@ -7,15 +7,16 @@ import Linux
 import MonitoringCore
 import Transport
 
-/// Gets a target's page from wherever it is served.
+/// Fetches a target's metrics over HTTP, through the API server, or from a built-in source.
 final class MetricsFetcher {
   typealias Outcome = Result<ScrapeResponse, ScrapeFailure>
   typealias BuiltIn = (_ completion: @escaping (Outcome) -> Void) -> Void
 
   var builtInPages: [String: BuiltIn] = [:]
-  /// Targets with the same settings share a context, since the system's authorities take a MiB.
+  /// The TLS contexts. Targets with the same settings share one, because the system's CA
+  /// certificates use 1 MiB.
   private var contexts: [ScrapeTLS: TargetTLS] = [:]
-  /// These threads look names up and make TLS handshakes.
+  /// The threads for DNS lookups and TLS handshakes.
   private let dialers: WorkerPool
   private let client: APIClient?
   private let loop: EventLoop
@@ -26,25 +27,26 @@ final class MetricsFetcher {
     self.loop = loop
   }
 
-  /// Calls `completion` once, on the loop. The caller keeps the connection for the next time.
+  /// Calls `completion` once, on the loop. The caller keeps the connection for the next scrape.
   func fetch(
     _ target: ScrapeTarget, over connection: inout TargetConnection?,
     completion: @escaping (Outcome) -> Void
   ) {
     switch target.source {
     case .builtIn(let name): builtInPages[name]?(completion)
-    case .apiServer(let path): ask(path, timeout: target.settings.effectiveTimeout, completion)
+    case .apiServer(let path):
+      fetchThroughAPIServer(path, timeout: target.settings.effectiveTimeout, completion)
     case .url(let url):
       do {
         connection = try connection ?? connect(to: url, target.settings)
         connection?.fetch { completion(Self.page(from: $0)) }
       } catch {
-        completion(.failure(.noPage(reason: "invalid TLS configuration: \(error)")))
+        completion(.failure(.requestFailed(reason: "invalid TLS configuration: \(error)")))
       }
     }
   }
 
-  func forgetTLS(but used: Set<ScrapeTLS>) {
+  func removeTLSContexts(except used: Set<ScrapeTLS>) {
     contexts = contexts.filter { used.contains($0.key) }
   }
 
@@ -58,25 +60,27 @@ final class MetricsFetcher {
     return TargetConnection(to: url, settings, over: channel, loop: loop)
   }
 
-  private func ask(_ path: String, timeout: Duration, _ completion: @escaping (Outcome) -> Void) {
+  private func fetchThroughAPIServer(
+    _ path: String, timeout: Duration, _ completion: @escaping (Outcome) -> Void
+  ) {
     guard let client else { preconditionFailure("only a cluster's nodes are asked this way") }
     let completion = LoopBound(completion, on: loop)
-    // The task needs no owner, since the timeout ends it.
+    // The task needs no owner, because the timeout bounds it.
     Task(executorPreference: loop) { [loop] in
       let outcome: Outcome
       do {
         let response = try await client.send("GET", path, timeout: timeout)
         outcome = MetricsFetcher.page(from: .success(response))
       } catch {
-        outcome = .failure(.noPage(reason: "\(error)"))
+        outcome = .failure(.requestFailed(reason: "\(error)"))
       }
       loop.submit { completion.value(outcome) }
     }
   }
 
-  private static func page(from answer: HTTPClient.Outcome) -> Outcome {
+  private static func page(from result: HTTPClient.Outcome) -> Outcome {
     Result { () throws(ScrapeFailure) in
-      let response = try answer.mapError { ScrapeFailure.noPage(reason: "\($0)") }.get()
+      let response = try result.mapError { ScrapeFailure.requestFailed(reason: "\($0)") }.get()
       return try ScrapeResponse(
         status: response.status, fields: response.fields, body: response.body)
     }

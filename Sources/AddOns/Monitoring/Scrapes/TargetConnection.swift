@@ -6,7 +6,7 @@ import Linux
 import MonitoringCore
 import Transport
 
-/// The request for one target's page, and the connection that is kept between its scrapes.
+/// The request for one target's metrics, and the connection that is reused between its scrapes.
 final class TargetConnection {
   private let client: HTTPClient
   private let server: HTTPClient.Server
@@ -36,25 +36,25 @@ final class TargetConnection {
 /// The TLS context for some targets.
 final class TargetTLS {
   let context: TLSContext
-  /// OpenSSL reads keys from files. A key from a Secret lies in this one, which is in memory alone.
+  /// An in-memory file for a key from a Secret, because OpenSSL reads keys from files.
   private let keyFile: FileDescriptor
 
   private struct UnusableIdentity: Error, CustomStringConvertible {
     let description = "cert must be a PEM certificate, and keySecret its unencrypted private key"
   }
 
-  init(_ wanted: ScrapeTLS) throws {
+  init(_ configuration: ScrapeTLS) throws {
     var settings = TLSSettings.client(trustedFile: nil, protocols: ["http/1.1"])
-    switch wanted.trust {
+    switch configuration.trust {
     case .system: break
     case .file(let path): settings.trustedFile = path
     case .pem(let text): settings.trustedPEM = text
-    case .anybody: settings.verification = .none
+    case .skipVerification: settings.verification = .none
     }
-    let text = if case .pem(let text) = wanted.identity { text } else { Bytes() }
+    let text = if case .pem(let text) = configuration.identity { text } else { Bytes() }
     let keyFile = try Files.seal(text, named: "credentials")
     let path = "/proc/self/fd/\(keyFile.rawValue)"
-    switch wanted.identity {
+    switch configuration.identity {
     case nil: break
     case .files(let certificate, let key):
       settings.credentials = TLSCredentials(certificateFile: certificate, privateKeyFile: key)

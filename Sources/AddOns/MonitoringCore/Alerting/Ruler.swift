@@ -2,35 +2,35 @@ public import Base
 public import JSON
 public import PromQL
 
-/// Decides when rules are evaluated, and whom their alerts are told.
+/// Decides when rules are evaluated, and where their alerts are sent.
 ///
 ///     PrometheusRules --> groups --evaluate--> samples --> append
 ///                                      '--> alerts --> outboxes --> post
 ///     AlertmanagerConfigs --> routes ---------------------^
 ///
-/// Alerts and outboxes are saved after each change, so a restart goes on where they were. A post
-/// does not wait for the file, since a disk that hangs is just what an alert may be about.
+/// Alerts and outboxes are saved after each change, so a restart resumes from that state. A
+/// notification does not wait for the file, because the alert may be about a hanging disk.
 public struct Ruler: Core {
   public enum Event: CoreEvent {
     case tick
-    /// These are all PrometheusRules.
+    /// All current PrometheusRules.
     case rules([JSONValue])
-    /// These are all AlertmanagerConfigs.
+    /// All current AlertmanagerConfigs.
     case configurations([JSONValue])
     case evaluated(GroupEvaluation.Outcome)
-    case posted(to: Integration, Integration.Answer)
+    case posted(to: Integration, Integration.DeliveryResult)
     case saved
   }
 
   public enum Effect {
-    /// The shell answers by `evaluated`.
+    /// The host must respond with `evaluated`.
     case evaluate(GroupEvaluation)
     case append([(labels: Labels, sample: Sample)])
-    /// The text is JSON. The shell answers by `posted`.
+    /// Send this notification body. The host must respond with `posted`.
     case post(String, to: Integration)
-    /// The shell answers by `saved`, even if it has failed.
+    /// The host must respond with `saved`, even after a failure.
     case save(SavedAlerts)
-    case complain(Complaint)
+    case warn(AlertingWarning)
     case wake(at: Instant)
   }
 
@@ -39,13 +39,13 @@ public struct Ruler: Core {
   private var notifier: Notifier
   private var ruleObjects = ParsedObjects<[RuleGroup]>()
   private var configurations = ParsedObjects<Routing>()
-  /// The saved alerts wait here until the rules have been listed.
+  /// The saved alerts, until the rules have been listed.
   private var restored: SavedAlerts?
   private var needsRouting = false
   private var needsSaving = false
   private var isSaving = false
 
-  /// The links in notifications begin with `externalURL`, which has no slash at its end.
+  /// `externalURL` is the base of the links in notifications, without a trailing slash.
   public init(externalURL: String, restoring saved: SavedAlerts = SavedAlerts()) {
     self.externalURL = externalURL
     restored = saved
@@ -56,11 +56,11 @@ public struct Ruler: Core {
 
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     let now = moment.wall.milliseconds
-    for event in events { take(event, now: now, into: &effects) }
+    for event in events { handle(event, now: now, into: &effects) }
     // Before the rules are known, every alert would seem to have resolved.
     guard restored == nil else { return }
     for key in groups.keys.sorted() {
-      if let evaluation = groups[key]?.begin(now: now, externalURL: externalURL) {
+      if let evaluation = groups[key]?.startEvaluation(now: now, externalURL: externalURL) {
         effects.append(.evaluate(evaluation))
       }
     }
@@ -72,24 +72,24 @@ public struct Ruler: Core {
     }
     effects += notifier.posts(now: now)
     if let due = (groups.values.map(\.due) + [notifier.due]).compactMap({ $0 }).min() {
-      // The wall clock may be set meanwhile, so it is looked at every minute.
+      // The wall clock may be changed in the meantime, so it is checked every minute.
       effects.append(.wake(at: moment.instant + .milliseconds(min(due - now, 60_000))))
     }
   }
 
-  private mutating func take(_ event: Event, now: Int64, into effects: inout [Effect]) {
+  private mutating func handle(_ event: Event, now: Int64, into effects: inout [Effect]) {
     switch event {
     case .tick: break
     case .saved: isSaving = false
     case .rules(let objects): replaceRules(objects, now: now, into: &effects)
     case .evaluated(let outcome): finish(outcome, now: now, into: &effects)
     case .configurations(let objects):
-      effects += configurations.update(objects, by: Routing.init).complaints.map(Effect.complain)
+      effects += configurations.update(objects, by: Routing.init).complaints.map(Effect.warn)
       notifier.configure(configurations.values)
       (needsRouting, needsSaving) = (true, true)
-    case .posted(let webhook, let answer):
-      if let complaint = notifier.finish(webhook, answer, now: now) {
-        effects.append(.complain(complaint))
+    case .posted(let webhook, let result):
+      if let warning = notifier.finish(webhook, result, now: now) {
+        effects.append(.warn(warning))
       }
       needsSaving = true
     }
@@ -98,8 +98,8 @@ public struct Ruler: Core {
   private mutating func replaceRules(
     _ objects: [JSONValue], now: Int64, into effects: inout [Effect]
   ) {
-    let (changed, complaints) = ruleObjects.update(objects, by: RuleGroup.groups)
-    effects += complaints.map(Effect.complain)
+    let (changed, warnings) = ruleObjects.update(objects, by: RuleGroup.groups)
+    effects += warnings.map(Effect.warn)
     for group in changed.joined() {
       let state = restored?.state(of: group, now: now) ?? GroupState()
       groups[group.key, default: ScheduledGroup(group, state: state, now: now)].replace(
@@ -120,15 +120,15 @@ public struct Ruler: Core {
   ) {
     guard var group = groups[outcome.groupKey] else { return }
     let (before, after) = (group.state.alerts, outcome.state.alerts)
-    // Even without a change a repetition may be due, or a full outbox may have room again.
+    // Even without a change, a repeat may be due, or a full outbox may have space again.
     needsRouting = true
     // Values and annotations may change at each evaluation, and are not worth a write.
     if !before.elementsEqual(after, by: { $0.labels == $1.labels && $0.isFiring == $1.isFiring }) {
       needsSaving = true
     }
     effects.append(.append(outcome.samples))
-    let complaints = group.finish(with: outcome.state, now: now)
-    effects += complaints.prefix(Complaint.countMax).map(Effect.complain)
+    let warnings = group.finish(with: outcome.state, now: now)
+    effects += warnings.prefix(AlertingWarning.countMax).map(Effect.warn)
     groups[outcome.groupKey] = group
   }
 

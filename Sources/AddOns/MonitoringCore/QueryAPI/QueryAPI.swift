@@ -2,25 +2,26 @@ public import Base
 public import JSON
 public import PromQL
 
-/// Answers the part of Prometheus' HTTP API that reads samples, as Prometheus 2.42 does.
+/// Serves the part of the Prometheus HTTP API that reads samples, as Prometheus 2.42 does.
 public enum QueryAPI {
-  /// The status is that of HTTP.
-  public typealias Answer = (status: Int, body: Bytes)
+  /// An HTTP status and body.
+  public typealias Response = (status: Int, body: Bytes)
 
-  /// Grafana chooses its requests by the version, so it names the Prometheus whose API this is.
+  /// Reports the Prometheus version whose API is implemented, because Grafana chooses its requests
+  /// by the version.
   private static let buildInformation: JSONValue = [
     "version": "2.42.0", "revision": .string("keelson-\(ProductVersion.text)"), "branch": "",
     "buildUser": "", "buildDate": "", "goVersion": "",
   ]
 
-  /// Answers a request, or returns nil if the path is not one of this API.
+  /// Handles a request, or returns nil if the path is not part of this API.
   ///
-  /// The parameters are those of the posted form and of the URL, decoded. The present time counts
-  /// milliseconds since 1970. A query may compute for seconds, within `QueryLimits`.
-  public static func answer(
+  /// `parameters` are the decoded parameters of the posted form and of the URL. `now` is in
+  /// milliseconds since 1970. A query may run for seconds, within `QueryLimits`.
+  public static func handle(
     path: String, parameters: [(String, String)], now: Int64, source: some SeriesSource
-  ) -> Answer? {
-    let request = Request(parameters: parameters, now: now, source: source)
+  ) -> Response? {
+    let request = QueryAPIRequest(parameters: parameters, now: now, source: source)
     do {
       return switch path {
       case "/api/v1/query": (200, try request.instantQuery())
@@ -36,42 +37,42 @@ public enum QueryAPI {
       }
     } catch let error as BadRequest {
       return badRequest(error.description)
-    } catch let error as EvaluationError {
+    } catch let error as QueryEvaluationError {
       return failure(422, type: "execution", error.description)
     } catch {
       return failure(500, type: "internal", "\(error)")
     }
   }
 
-  /// Returns the media type of the answers at a path.
+  /// Returns the media type of the responses at a path.
   public static func contentType(of path: String) -> String {
     path == "/federate" ? "text/plain; version=0.0.4; charset=utf-8" : "application/json"
   }
 
-  /// Puts data into the envelope that all answers of the API have.
-  public static func success(_ data: JSONValue) -> Answer {
+  /// Wraps data in the API's response envelope.
+  public static func success(_ data: JSONValue) -> Response {
     let envelope: JSONValue = ["status": "success", "data": data]
     return (200, Bytes(envelope.text()))
   }
 
-  /// Refuses a request whose parameters are wrong.
-  public static func badRequest(_ message: String) -> Answer {
+  /// Returns the response for a request with invalid parameters.
+  public static func badRequest(_ message: String) -> Response {
     failure(400, type: "bad_data", message)
   }
 
-  /// Refuses a request that may be made again later.
-  public static func unavailable(_ message: String) -> Answer {
+  /// Returns the response for a request that may be retried later.
+  public static func unavailable(_ message: String) -> Response {
     failure(503, type: "unavailable", message)
   }
 
-  /// Puts warnings into an answer's envelope. An answer in plain text has no place for them.
-  public static func adding(_ warnings: [String], to answer: Answer) -> Answer {
-    guard !warnings.isEmpty, answer.body.hasPrefix("{\"") else { return answer }
+  /// Adds warnings to a response's envelope. A plain-text response is returned unchanged.
+  public static func adding(_ warnings: [String], to response: Response) -> Response {
+    guard !warnings.isEmpty, response.body.hasPrefix("{\"") else { return response }
     let start = "{\"warnings\":\(JSONValue.array(warnings.map(JSONValue.string)).text()),"
-    return (answer.status, Bytes(joining: [Bytes(start), answer.body.dropFirst(1)]))
+    return (response.status, Bytes(joining: [Bytes(start), response.body.dropFirst(1)]))
   }
 
-  private static func failure(_ status: Int, type: JSONValue, _ message: String) -> Answer {
+  private static func failure(_ status: Int, type: JSONValue, _ message: String) -> Response {
     let envelope: JSONValue = ["status": "error", "errorType": type, "error": .string(message)]
     return (status, Bytes(envelope.text()))
   }

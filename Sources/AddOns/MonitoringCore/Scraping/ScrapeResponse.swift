@@ -2,12 +2,12 @@ public import Base
 import Deflate
 public import HTTP
 
-/// A target's answer.
+/// A target's response to a scrape.
 public struct ScrapeResponse: Sendable {
   let body: Bytes
   let isOpenMetrics: Bool
 
-  /// A scrape asks for these formats.
+  /// The `Accept` header of a scrape.
   public static let acceptedTypes: Bytes =
     "application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5,*/*;q=0.1"
   private static let bytesMax = 16 << 20
@@ -17,7 +17,8 @@ public struct ScrapeResponse: Sendable {
     self.isOpenMetrics = isOpenMetrics
   }
 
-  /// Fails unless the status is 200. Some targets compress their page without being asked.
+  /// Throws unless the status is 200. Some targets compress the response although that was not
+  /// requested.
   public init(status: StatusCode, fields: HeaderFields, body: Bytes) throws(ScrapeFailure) {
     guard status == .ok else { throw .status(status, location: fields["location"]?.text) }
     isOpenMetrics = fields["content-type"]?.hasPrefix("application/openmetrics-text") == true
@@ -25,7 +26,7 @@ public struct ScrapeResponse: Sendable {
       let isCompressed = fields["content-encoding"] == "gzip"
       self.body = isCompressed ? try Inflater.inflate(body, .gzip, bytesMax: Self.bytesMax) : body
     } catch {
-      throw .noPage(reason: "cannot decompress the gzip response: \(error)")
+      throw .requestFailed(reason: "cannot decompress the gzip response: \(error)")
     }
   }
 }
@@ -33,16 +34,16 @@ public struct ScrapeResponse: Sendable {
 /// The reason why a scrape has failed.
 public enum ScrapeFailure: Error, Equatable, Sendable, CustomStringConvertible {
   /// The request failed, for the reason that its client gave.
-  case noPage(reason: String)
+  case requestFailed(reason: String)
   case status(StatusCode, location: String?)
   case syntax(SyntaxProblem, line: Int)
   case tooManySamples(limit: Int)
-  /// The samples of the series that the storage had room for are stored all the same.
+  /// The series limit was reached. The samples of the series that fit are still stored.
   case tooManySeries(limit: Int)
 
   public var description: String {
     switch self {
-    case .noPage(let reason): reason
+    case .requestFailed(let reason): reason
     case .status(let status, nil): "server returned HTTP status \(status.rawValue) \(status.reason)"
     case .status(_, let location?): "redirects are not supported; scrape \(location) directly"
     case .syntax(let problem, let line): "invalid metrics at line \(line): \(problem.rawValue)"

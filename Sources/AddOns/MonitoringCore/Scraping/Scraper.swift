@@ -1,12 +1,13 @@
 import Base
 import PromQL
 
-/// Turns the pages of one target into stored samples. Times count milliseconds since 1970.
+/// Stores the samples from the scrapes of one target. Times are in milliseconds since 1970.
 ///
-/// A page is stored whole or not at all. Each scrape also stores `up` and the `scrape_*` series.
+/// A response is stored completely or not at all. Each scrape also stores `up` and the `scrape_*`
+/// series.
 public struct Scraper: Sendable {
   public let target: ScrapeTarget
-  /// This is nil before the first scrape.
+  /// The result of the last scrape, or nil before the first.
   public private(set) var lastScrape: Report?
   public private(set) var metadata: [String: MetricMetadata] = [:]
   private var cache = SeriesCache()
@@ -17,14 +18,15 @@ public struct Scraper: Sendable {
     public let time: Int64
     public let seconds: Double
     public fileprivate(set) var failure: ScrapeFailure?
-    /// This many samples were no later than the last one of their series.
+    /// The number of samples that were not later than the last sample of their series.
     public fileprivate(set) var outOfOrderCount = 0
-    /// This many samples were more than an hour old, or ten minutes ahead.
+    /// The number of samples that were more than an hour old, or more than ten minutes in the
+    /// future.
     public fileprivate(set) var outOfBoundsCount = 0
-    /// The namespaces for whose series on one of the cluster's own targets there was no room.
+    /// The namespaces whose series on one of the cluster's own targets exceeded their share.
     public fileprivate(set) var fullNamespaces: Set<String> = []
     fileprivate var scrapedCount = 0
-    fileprivate var keptCount = 0
+    fileprivate var postRelabelingCount = 0
     fileprivate var addedCount = 0
 
     fileprivate static let metrics = [
@@ -32,26 +34,27 @@ public struct Scraper: Sendable {
       "scrape_samples_post_metric_relabeling", "scrape_series_added",
     ]
 
-    public var refusedCount: Int { outOfOrderCount + outOfBoundsCount }
+    public var rejectedCount: Int { outOfOrderCount + outOfBoundsCount }
 
     fileprivate var values: [Double] {
       [
-        failure == nil ? 1 : 0, seconds, Double(scrapedCount), Double(keptCount),
+        failure == nil ? 1 : 0, seconds, Double(scrapedCount), Double(postRelabelingCount),
         Double(addedCount),
       ]
     }
   }
 
-  private struct Reading {
-    let place: Int
+  private struct ParsedSample {
+    let cacheIndex: Int
     let value: Double
     let ownTime: Int64?
   }
 
-  /// A sample's own time may be this far from the scrape's. One far ahead would block its series.
+  /// The allowed offset of a sample's own timestamp from the scrape time. A sample far in the
+  /// future would block its series.
   private static let timeOffsets: ClosedRange<Int64> = -3_600_000...600_000
 
-  /// Metadata is taken from this many comments of a page. A metric usually has two.
+  /// The maximum number of comments from which metadata is read. A metric usually has two.
   private static let commentsMax = 30_000
 
   public init(_ target: ScrapeTarget) {
@@ -59,12 +62,12 @@ public struct Scraper: Sendable {
     reportSeries = Report.metrics.map { name in
       var labels = target.labels
       labels[Labels.metricName] = name
-      // Too many series must not crowd out the very ones that tell of it.
+      // These series report an exceeded series limit, so the limit must not apply to them.
       return SeriesHandle(labels, ignoresLimit: true)
     }
   }
 
-  /// Stores the outcome of a scrape that began at `time`.
+  /// Stores the outcome of a scrape that started at `time`.
   @discardableResult
   public mutating func store(
     _ outcome: Result<ScrapeResponse, ScrapeFailure>, at time: Int64, took duration: Duration,
@@ -72,8 +75,8 @@ public struct Scraper: Sendable {
   ) -> Report {
     var report = Report(time: time, seconds: Double(duration.nanoseconds / 1000) / 1e6)
     do {
-      let readings = try read(try outcome.get(), counting: &report)
-      append(readings, counting: &report, to: &writer)
+      let samples = try read(try outcome.get(), counting: &report)
+      append(samples, counting: &report, to: &writer)
     } catch {
       report.failure = error
       cache.beginPage()
@@ -86,8 +89,8 @@ public struct Scraper: Sendable {
     return report
   }
 
-  /// Marks all series as stale, since the target is gone.
-  public mutating func end(at now: Int64, into writer: inout SeriesWriter) {
+  /// Marks all series as stale, because the target was removed.
+  public mutating func markAllStale(at now: Int64, into writer: inout SeriesWriter) {
     guard let lastScrape else { return }
     let marker = Sample(time: max(now, lastScrape.time + 1), value: Sample.staleMarker)
     cache.beginPage()
@@ -96,12 +99,12 @@ public struct Scraper: Sendable {
   }
 
   private mutating func read(_ page: ScrapeResponse, counting report: inout Report)
-    throws(ScrapeFailure) -> [Reading]
+    throws(ScrapeFailure) -> [ParsedSample]
   {
     let text = page.body.array
     var reader = ExpositionReader(text, isOpenMetrics: page.isOpenMetrics)
-    var (readings, comments) = ([Reading](), [Range<Int>]())
-    readings.reserveCapacity(cache.count)
+    var (samples, comments) = ([ParsedSample](), [Range<Int>]())
+    samples.reserveCapacity(cache.count)
     cache.beginPage()
     do {
       while report.scrapedCount <= ScrapeSettings.linesMax, let line = try reader.next() {
@@ -110,42 +113,44 @@ public struct Scraper: Sendable {
         case .sample(let series, let value, let time):
           report.scrapedCount += 1
           let knownCount = cache.count
-          guard let place = try cache.place(of: page.body[series], in: target) else { continue }
+          guard let cacheIndex = try cache.entryIndex(of: page.body[series], in: target) else {
+            continue
+          }
           report.addedCount += cache.count - knownCount
-          readings.append(Reading(place: place, value: value, ownTime: time))
+          samples.append(ParsedSample(cacheIndex: cacheIndex, value: value, ownTime: time))
         }
       }
     } catch {
       throw .syntax(error, line: reader.lineNumber)
     }
-    report.keptCount = readings.count
+    report.postRelabelingCount = samples.count
     try checkLimits(of: report)
     if report.addedCount > 0 { metadata = MetricMetadata.all(in: comments.map { text[$0] }) }
-    return readings
+    return samples
   }
 
   private func checkLimits(of report: Report) throws(ScrapeFailure) {
     let (linesMax, samplesMax) = (ScrapeSettings.linesMax, target.settings.samplesMax)
     guard report.scrapedCount <= linesMax else { throw .tooManySamples(limit: linesMax) }
-    guard report.keptCount <= samplesMax else { throw .tooManySamples(limit: samplesMax) }
+    guard report.postRelabelingCount <= samplesMax else { throw .tooManySamples(limit: samplesMax) }
   }
 
   private mutating func append(
-    _ readings: [Reading], counting report: inout Report, to writer: inout SeriesWriter
+    _ samples: [ParsedSample], counting report: inout Report, to writer: inout SeriesWriter
   ) {
-    for reading in readings {
-      let ownTime = target.settings.honorsTimestamps ? reading.ownTime : nil
-      let sample = Sample(time: ownTime ?? report.time, value: reading.value)
+    for parsed in samples {
+      let ownTime = target.settings.honorsTimestamps ? parsed.ownTime : nil
+      let sample = Sample(time: ownTime ?? report.time, value: parsed.value)
       guard Self.timeOffsets.contains(sample.time - report.time) else {
         report.outOfBoundsCount += 1
         continue
       }
-      switch cache.append(sample, at: reading.place, hasOwnTime: ownTime != nil, to: &writer) {
+      switch cache.append(sample, at: parsed.cacheIndex, hasOwnTime: ownTime != nil, to: &writer) {
       case .stored, nil: break
       case .outOfOrder: report.outOfOrderCount += 1
       case .tooManySeries
-      where target.origin == nil && cache.owner(at: reading.place) != SeriesShares.cluster:
-        report.fullNamespaces.insert(cache.owner(at: reading.place))
+      where target.origin == nil && cache.owner(at: parsed.cacheIndex) != SeriesShares.cluster:
+        report.fullNamespaces.insert(cache.owner(at: parsed.cacheIndex))
       case .tooManySeries: report.failure = .tooManySeries(limit: writer.seriesMax)
       }
     }

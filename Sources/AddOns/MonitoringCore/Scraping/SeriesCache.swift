@@ -1,82 +1,86 @@
 import Base
 import PromQL
 
-/// The series that a target has exposed lately, by their text in its page.
+/// The series that a target has recently exposed, by their text in the response.
 ///
-/// A known series is neither parsed nor relabeled again. Pages keep their order, so it is mostly
-/// found by one comparison with the entry that followed the last time.
+/// A known series is neither parsed nor relabeled again. Responses usually keep their order, so a
+/// series is mostly found by one comparison with the entry that followed in the last scrape.
 struct SeriesCache {
   private var entries: [Entry] = []
-  private var places: [Bytes: Int] = [:]
-  private var lastPlace: Int?
+  private var indexByText: [Bytes: Int] = [:]
+  private var lastIndex: Int?
   private var pageNumber = 0
 
   private struct Entry {
     let text: Bytes
-    /// This is nil if relabeling drops the series.
+    /// The series, or nil if relabeling drops it.
     var series: SeriesHandle?
     var successor: Int
     var lastPage = 0
-    /// A stale marker is owed when the series is no longer exposed.
+    /// Whether a stale marker must be written when the series is no longer exposed.
     var isLive = false
   }
 
   var count: Int { entries.count }
 
-  /// All entries count as missing until `place(of:)` finds them again.
+  /// Starts a scrape. All entries count as missing until `entryIndex(of:in:)` finds them again.
   mutating func beginPage() {
     pageNumber += 1
-    lastPlace = nil
+    lastIndex = nil
   }
 
-  /// Returns the entry of a series, or nil if it is dropped. A place holds until `endPage`.
-  mutating func place(of text: Bytes, in target: borrowing ScrapeTarget) throws(SyntaxProblem)
+  /// Returns the index of a series' entry, or nil if the series is dropped. The index is valid
+  /// until `endPage`.
+  mutating func entryIndex(of text: Bytes, in target: borrowing ScrapeTarget) throws(SyntaxProblem)
     -> Int?
   {
-    var place = lastPlace.map { entries[$0].successor } ?? 0
-    if place >= entries.count || entries[place].text != text {
-      place = if let known = places[text] { known } else { try add(text.array, of: target) }
-      if let lastPlace { entries[lastPlace].successor = place }
+    var entryIndex = lastIndex.map { entries[$0].successor } ?? 0
+    if entryIndex >= entries.count || entries[entryIndex].text != text {
+      entryIndex =
+        if let known = indexByText[text] { known } else { try add(text.array, of: target) }
+      if let lastIndex { entries[lastIndex].successor = entryIndex }
     }
-    lastPlace = place
-    entries[place].lastPage = pageNumber
-    return entries[place].series == nil ? nil : place
+    lastIndex = entryIndex
+    entries[entryIndex].lastPage = pageNumber
+    return entries[entryIndex].series == nil ? nil : entryIndex
   }
 
-  /// The text is a copy, since a slice would keep its whole page in memory.
+  /// Adds an entry. The text is a copy, because a slice would keep the entire response in memory.
   private mutating func add(_ text: [UInt8], of target: ScrapeTarget) throws(SyntaxProblem) -> Int {
     let exposed = try SeriesText.labels(in: text[...])
     let series = try target.storedLabels(for: exposed).map {
       SeriesHandle($0, namespace: target.owner(of: $0))
     }
-    places[Bytes(text)] = count
+    indexByText[Bytes(text)] = count
     entries.append(Entry(text: Bytes(text), series: series, successor: count + 1))
     return count - 1
   }
 
-  func owner(at place: Int) -> String { entries[place].series?.namespace ?? SeriesShares.cluster }
+  func owner(at index: Int) -> String { entries[index].series?.namespace ?? SeriesShares.cluster }
 
-  /// As in Prometheus, a series whose samples bring their own time gets no stale marker.
+  /// Appends a sample. As in Prometheus, a series whose samples have their own timestamps gets no
+  /// stale marker.
   mutating func append(
-    _ sample: Sample, at place: Int, hasOwnTime: Bool, to writer: inout SeriesWriter
+    _ sample: Sample, at index: Int, hasOwnTime: Bool, to writer: inout SeriesWriter
   ) -> SeriesWriter.Outcome? {
-    let outcome = entries[place].series?.append(sample, to: &writer)
-    entries[place].isLive = !hasOwnTime && outcome != .tooManySeries
+    let outcome = entries[index].series?.append(sample, to: &writer)
+    entries[index].isLive = !hasOwnTime && outcome != .tooManySeries
     return outcome
   }
 
-  /// Marks the missing series as stale. They are forgotten once they are a quarter of all.
+  /// Marks the missing series as stale. They are removed from the cache once they exceed a quarter
+  /// of it.
   mutating func endPage(at time: Int64, into writer: inout SeriesWriter) {
     var missingCount = 0
-    for place in entries.indices where entries[place].lastPage != pageNumber {
+    for index in entries.indices where entries[index].lastPage != pageNumber {
       missingCount += 1
-      guard entries[place].isLive else { continue }
-      entries[place].isLive = false
-      _ = entries[place].series?.append(Sample(time: time, value: Sample.staleMarker), to: &writer)
+      guard entries[index].isLive else { continue }
+      entries[index].isLive = false
+      _ = entries[index].series?.append(Sample(time: time, value: Sample.staleMarker), to: &writer)
     }
     guard missingCount > count / 4 else { return }
     entries = entries.filter { $0.lastPage == pageNumber }
-    places = Dictionary(uniqueKeysWithValues: zip(entries.map(\.text), entries.indices))
+    indexByText = Dictionary(uniqueKeysWithValues: zip(entries.map(\.text), entries.indices))
   }
 }
 

@@ -1,8 +1,8 @@
 /// Divides the capacity of a head between namespaces and the cluster's own jobs.
 ///
-/// The cluster can use all that is free. A namespace can grow to four times what it leaves free, so
-/// that there is always room for others. What an owner had in the previous head is kept for it, up
-/// to an equal share for a namespace, so the order of the first scrapes does not matter.
+/// The cluster can use all free capacity. A namespace can grow to four times the capacity that
+/// remains free, so that others always have some. An owner's usage in the previous head is reserved
+/// for it, up to an equal share for a namespace, so the order of the first scrapes does not matter.
 struct SeriesShares {
   private let capacity: Int
   private var used: [String: Int] = [:]
@@ -10,7 +10,7 @@ struct SeriesShares {
   /// The sum of what each owner uses or has reserved, whichever is more.
   private var committed = 0
 
-  /// The owner of the series that no namespace has asked for.
+  /// The owner of the series that belong to no namespace.
   static let cluster = ""
 
   init(capacity: Int) {
@@ -20,16 +20,16 @@ struct SeriesShares {
   /// Returns whether a namespace may have `used`, if `free` is left for the others.
   static func isWithinShare(used: Int, free: Int) -> Bool { used <= 4 * free }
 
-  /// Returns false if the owner has no room for a series of this size.
-  mutating func take(_ size: Int, for owner: String) -> Bool {
-    let (own, kept) = (used[owner] ?? 0, reserved[owner] ?? 0)
+  /// Allocates capacity for a series of this size. Returns false if the owner's share is exhausted.
+  mutating func allocate(_ size: Int, for owner: String) -> Bool {
+    let (own, reservation) = (used[owner] ?? 0, reserved[owner] ?? 0)
     let free = capacity - committed
     guard
-      own < kept
+      own < reservation
         || free > 0 && (owner == Self.cluster || Self.isWithinShare(used: own, free: free))
     else { return false }
     used[owner] = own + size
-    committed += max(own + size, kept) - max(own, kept)
+    committed += max(own + size, reservation) - max(own, reservation)
     return true
   }
 

@@ -1,6 +1,6 @@
-/// Evaluates `sum`, `topk` and their like, one group at a time.
+/// Evaluates aggregations such as `sum` and `topk`, one group at a time.
 extension Evaluator {
-  func aggregate(_ aggregation: Aggregation, at steps: Steps) throws -> [TimeSeries] {
+  func aggregate(_ aggregation: Aggregation, at steps: EvaluationSteps) throws -> [TimeSeries] {
     let (kind, arguments) = (aggregation.kind, aggregation.arguments)
     let parameter = kind.parameter == .scalar ? try scalars(of: arguments[0], at: steps) : []
     let input = try series(of: arguments[arguments.count - 1], at: steps)
@@ -24,7 +24,7 @@ extension Evaluator {
     case .quantile: return try reduce { values, step in values.quantile(parameter[step]) }
     case .countValues:
       let name = arguments[0].string
-      guard Labels.isPlain(name: name) else { throw EvaluationError.invalidLabelName(name) }
+      guard Labels.isPlain(name: name) else { throw QueryEvaluationError.invalidLabelName(name) }
       groups = try groups.flatMap { try split($0.members, key: $0.key, byValueInto: name) }
         .grouped { $0 }
       return try reduce { values, _ in Double(values.count) }
@@ -36,37 +36,39 @@ extension Evaluator {
     }
   }
 
-  private static func count(_ parameter: Double) throws(EvaluationError) -> Int {
+  private static func count(_ parameter: Double) throws(QueryEvaluationError) -> Int {
     guard let count = Int(exactly: parameter.rounded(.towardZero)) else {
       throw .countOverflow(parameter)
     }
     return max(0, count)
   }
 
-  /// Keeps at each step the first samples in the order of their values.
+  /// Selects the highest or lowest samples at each step.
   private func extremes(
-    of members: [TimeSeries], counts: [Int], isDescending: Bool, at steps: Steps
+    of members: [TimeSeries], counts: [Int], isDescending: Bool, at steps: EvaluationSteps
   )
     throws -> [TimeSeries]
   {
     let columns = try columns(of: members, at: steps)
-    var kept = members.map { TimeSeries(labels: $0.labels, samples: []) }
+    var selected = members.map { TimeSeries(labels: $0.labels, samples: []) }
     for step in columns.occupied {
       let column = columns[step]
-      try charge(Function.Effort.sorting.units(for: column.count))
+      try charge(Function.Complexity.sorting.units(for: column.count))
       let ranking = column.indices.sorted { column[$0].ranks(before: column[$1], isDescending) }
       for index in ranking.prefix(counts[step]) {
-        kept[columns.owners[index]].samples.append(Sample(time: steps[step], value: column[index]))
+        selected[columns.owners[index]].samples.append(
+          Sample(time: steps[step], value: column[index]))
       }
     }
-    return kept.filter { !$0.samples.isEmpty }.sortedByValue(isDescending: isDescending)
+    return selected.filter { !$0.samples.isEmpty }.sortedByValue(isDescending: isDescending)
   }
 
-  /// Makes a series for each value of each member. Its labels are `key` and the value as a text.
+  /// Creates a series for each value of each member. Its labels are `key` and the value as a
+  /// string.
   private func split(_ members: [TimeSeries], key: Labels, byValueInto name: String) throws
     -> [TimeSeries]
   {
-    // A series' labels and arrays take about the memory of so many samples.
+    // A series' labels and arrays use about as much memory as this many samples.
     let samplesPerSeries = 32
     return try members.flatMap { series in
       let parts = Dictionary(grouping: series.samples) { $0.value.bitPattern }
@@ -81,7 +83,7 @@ extension Evaluator {
 }
 
 extension [TimeSeries] {
-  /// The order shows only in an instant query, so the first sample decides.
+  /// Sorts by the first sample's value, because the order matters only in an instant query.
   func sortedByValue(isDescending: Bool) -> [TimeSeries] {
     sorted { $0.samples[0].value.ranks(before: $1.samples[0].value, isDescending) }
   }

@@ -1,4 +1,4 @@
-/// These functions take a range vector.
+/// The functions of a range vector.
 extension Function {
   static let ofWindows: [String: Function] = [
     "rate": window(.constant) { $0.extrapolatedChange(isCounter: true, per: $0.seconds) },
@@ -30,7 +30,7 @@ extension Function {
   private static let smoothing = Function(
     [.matrix, .scalar, .scalar], .ofWindow(.linear) { try $0.smoothed(by: $1[0], trend: $1[1]) })
 
-  private static func window(_ effort: Effort, _ value: @escaping @Sendable (Window) -> Double?)
+  private static func window(_ effort: Complexity, _ value: @escaping @Sendable (Window) -> Double?)
     -> Function
   {
     Function([.matrix], .ofWindow(effort) { window, _ in value(window) })

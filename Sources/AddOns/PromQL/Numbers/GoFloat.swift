@@ -2,7 +2,7 @@
 ///
 /// Without a precision the digits are the fewest that read back as the same number.
 public enum GoFloat {
-  /// Writes `%f`. The precision counts the digits behind the point.
+  /// Formats as `%f`. The precision is the number of digits after the decimal point.
   public static func fixed(_ number: Double, precision: Int? = nil) -> String {
     write(number, isExact: precision != nil) { decimal in
       if let precision { decimal.round(toDigits: decimal.point + precision) }
@@ -10,7 +10,7 @@ public enum GoFloat {
     }
   }
 
-  /// Writes `%e`. The precision counts the digits behind the point.
+  /// Formats as `%e`. The precision is the number of digits after the decimal point.
   public static func scientific(_ number: Double, precision: Int? = nil) -> String {
     write(number, isExact: precision != nil) { decimal in
       if let precision { decimal.round(toDigits: precision + 1) }
@@ -18,7 +18,8 @@ public enum GoFloat {
     }
   }
 
-  /// Writes `%g`: with an exponent only if that is large. The precision counts all digits.
+  /// Formats as `%g`: with an exponent only if it is large. The precision is the number of
+  /// significant digits.
   public static func general(_ number: Double, precision: Int? = nil) -> String {
     write(number, isExact: precision != nil) { decimal in
       let digits = max(1, precision ?? 6)
@@ -42,7 +43,7 @@ public enum GoFloat {
 private struct DecimalDigits {
   /// Each is 0 to 9, and neither the first nor the last is 0.
   private var digits: [UInt8]
-  /// So many digits stand before the point. It is negative if zeros follow the point.
+  /// The number of digits before the decimal point. It is negative if zeros follow the point.
   private(set) var point: Int
 
   init(shortest number: Double) {
@@ -53,31 +54,31 @@ private struct DecimalDigits {
     trim()
   }
 
-  /// A number is a whole one times a power of two, and to halve is to multiply by five tenths.
+  /// A double is an integer times a power of two, and halving is multiplying by five tenths.
   init(exactly number: Double) {
     let width = number.significandWidth
-    let whole = UInt64(number.significand * Double(1 << width))
+    let integerPart = UInt64(number.significand * Double(1 << width))
     let exponent = number.exponent - width
-    digits = String(whole).utf8.map { $0 - UInt8(ascii: "0") }
+    digits = String(integerPart).utf8.map { $0 - UInt8(ascii: "0") }
     point = digits.count + min(0, exponent)
     for _ in 0..<abs(exponent) { multiply(by: exponent > 0 ? 2 : 5) }
     trim()
   }
 
-  /// A tie goes to the even neighbour.
+  /// Rounds half to even.
   mutating func round(toDigits count: Int) {
     guard count < digits.count else { return }
     let isTie = self[count] == 5 && digits.count == count + 1
-    let goesUp = isTie ? self[count - 1] % 2 == 1 : self[count] >= 5
+    let roundsUp = isTie ? self[count - 1] % 2 == 1 : self[count] >= 5
     digits.removeLast(digits.count - max(0, count))
-    if goesUp { multiply(by: 1, adding: 1) }
+    if roundsUp { multiply(by: 1, adding: 1) }
     trim()
   }
 
   func fixed(places: Int?) -> String {
     let places = places ?? digits.count - point
-    let whole = point > 0 ? text(0..<point) : "0"
-    return places > 0 ? whole + "." + text(point..<(point + places)) : whole
+    let integerPart = point > 0 ? text(0..<point) : "0"
+    return places > 0 ? integerPart + "." + text(point..<(point + places)) : integerPart
   }
 
   func scientific(places: Int?) -> String {

@@ -1,16 +1,17 @@
-/// An operator between two operands, with the modifiers that say how their series are paired.
+/// An operator between two operands, with the modifiers that determine how their series are
+/// matched.
 struct BinaryOperation: Sendable {
   let kind: Kind
   let modifiers: Modifiers
-  let left: Expression
-  let right: Expression
+  let left: QueryExpression
+  let right: QueryExpression
 
   struct Modifiers {
     /// With `bool` a comparison gives 0 or 1, instead of dropping samples.
     var returnsBool = false
     var matching = Grouping.allBut([])
     var cardinality = Cardinality.oneToOne
-    /// `group_left` and `group_right` copy these labels from the side that has one series.
+    /// The labels that `group_left` and `group_right` copy from the side that has one series.
     var copiedLabels: [String] = []
   }
 
@@ -77,7 +78,7 @@ struct BinaryOperation: Sendable {
     case greater = ">"
     case atLeast = ">="
 
-    func holds(_ left: Double, _ right: Double) -> Bool {
+    func evaluate(_ left: Double, _ right: Double) -> Bool {
       switch self {
       case .equal: left == right
       case .unequal: left != right
@@ -89,7 +90,7 @@ struct BinaryOperation: Sendable {
     }
   }
 
-  /// Tells whether the result has the metric's name. Prometheus 2.42 leaves it to `atan2`, too.
+  /// Whether the result keeps the metric name. Prometheus 2.42 also keeps it for `atan2`.
   var keepsName: Bool {
     if case .arithmetic(let arithmetic) = kind {
       arithmetic == .atan2
@@ -98,12 +99,12 @@ struct BinaryOperation: Sendable {
     }
   }
 
-  /// Combines two values. A comparison that filters gives `kept` if it holds, and otherwise nil.
-  func apply(_ left: Double, _ right: Double, keeping kept: Double) -> Double? {
+  /// Combines two values. A filtering comparison returns `value` if it is true, and otherwise nil.
+  func apply(_ left: Double, _ right: Double, keeping value: Double) -> Double? {
     switch kind {
     case .arithmetic(let arithmetic): arithmetic.apply(left, right)
-    case .comparison(let test) where modifiers.returnsBool: test.holds(left, right) ? 1 : 0
-    case .comparison(let test): test.holds(left, right) ? kept : nil
+    case .comparison(let test) where modifiers.returnsBool: test.evaluate(left, right) ? 1 : 0
+    case .comparison(let test): test.evaluate(left, right) ? value : nil
     case .set: preconditionFailure("set operators look at no values")
     }
   }

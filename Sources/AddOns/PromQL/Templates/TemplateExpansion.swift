@@ -3,7 +3,7 @@ import Base
 /// One run of a template.
 struct TemplateExpansion {
   private(set) var output = ""
-  /// The innermost variable is the last.
+  /// The variables in scope, innermost last.
   private var variables: [(name: String, value: TemplateValue)]
   private let query: Template.Querier
   private var stepsLeft = 100_000
@@ -38,11 +38,12 @@ struct TemplateExpansion {
           try run(body, dot: kind == .with ? value : dot, binding: head, to: [value])
         }
       }
-      try step(making: output)
+      try step(producing: output)
     }
   }
 
-  /// The variables that are declared within a control end with it.
+  /// Runs the body of a control structure. Variables that are declared in it go out of scope at its
+  /// end.
   private mutating func run(
     _ nodes: [Template.Node], dot: TemplateValue, binding head: Template.Pipeline,
     to values: [TemplateValue]
@@ -81,7 +82,7 @@ struct TemplateExpansion {
         throw TemplateError.argumentCount(function: name, got: terms.count)
       }
       let result = try call(function, terms, dot: dot)
-      if case .text(let text) = result { try step(making: text) }
+      if case .text(let text) = result { try step(producing: text) }
       return result
     }
   }
@@ -110,7 +111,7 @@ struct TemplateExpansion {
     }
   }
 
-  private mutating func step(making text: String) throws(TemplateError) {
+  private mutating func step(producing text: String) throws(TemplateError) {
     stepsLeft -= 1
     guard stepsLeft > 0, text.utf8.count <= TemplateError.bytesMax else { throw .tooLarge }
   }

@@ -1,6 +1,7 @@
 import Base
 
-/// Builds a template's tree. Unknown functions and variables are found here, before any alert.
+/// Builds a template's syntax tree. Unknown functions and variables are detected here, before any
+/// alert fires.
 struct TemplateParser {
   private var rest: ArraySlice<TemplateLexer.Token>
   private var variables = ["$"] + Template.predefined.map(\.variable)
@@ -40,15 +41,15 @@ struct TemplateParser {
     defer { variables.removeSubrange(outerCount...) }
     let (head, body) = (try pipeline(depth: depth), try nodes(depth: depth))
     var otherwise: [Template.Node] = []
-    if take("else") {
+    if consume("else") {
       // An `else if` shares the `end` of its `if`.
       if let chained = try control(depth: depth + 1) {
         return .control(kind, head, body: body, otherwise: [chained])
       }
-      guard take("}}") else { throw unexpected }
+      guard consume("}}") else { throw unexpected }
       otherwise = try nodes(depth: depth)
     }
-    guard take("end"), take("}}") else { throw .unclosed("{{ \(kind.rawValue) }}") }
+    guard consume("end"), consume("}}") else { throw .unclosed("{{ \(kind.rawValue) }}") }
     return .control(kind, head, body: body, otherwise: otherwise)
   }
 
@@ -60,13 +61,13 @@ struct TemplateParser {
       rest.removeFirst(2)
     }
     let term = try commands(depth: depth)
-    guard take("}}") else { throw unexpected }
+    guard consume("}}") else { throw unexpected }
     if sign == ":=" { variables += names }
     if let name = names.first(where: { !variables.contains($0) }) { throw .undefinedVariable(name) }
     return Template.Pipeline(variables: names, isDeclaration: sign == ":=", term: term)
   }
 
-  /// Reads commands with bars between them. Each gets the one before as its last argument.
+  /// Reads commands separated by pipes. Each gets the previous result as its last argument.
   private mutating func commands(depth: Int, input: Template.Term? = nil) throws(TemplateError)
     -> Template.Term
   {
@@ -80,7 +81,7 @@ struct TemplateParser {
       guard input == nil else { throw .undefinedFunction(name) }
       term = try methodCall(on: operand(depth: depth), depth: depth)
     }
-    return take("|") ? try commands(depth: depth + 1, input: term) : term
+    return consume("|") ? try commands(depth: depth + 1, input: term) : term
   }
 
   private var isAtEndOfCommand: Bool { word() == "|" || word() == "}}" || word().hasPrefix(")") }
@@ -104,7 +105,7 @@ struct TemplateParser {
   }
 
   private mutating func operand(depth: Int) throws(TemplateError) -> Template.Term {
-    if take("(") {
+    if consume("(") {
       let inner = try commands(depth: depth + 1)
       guard word() == ")" || word().hasPrefix(").") else { throw .unclosed("left paren") }
       return try fields(of: inner)
@@ -130,7 +131,7 @@ struct TemplateParser {
     return word == "." ? .dot : TemplateFunction.named[word].map { .call(word, $0, []) }
   }
 
-  /// Takes the next word, and the names behind its dots as fields.
+  /// Consumes the next word, and reads the names after its dots as fields.
   private mutating func fields(of term: Template.Term) throws(TemplateError) -> Template.Term {
     let parts = word().split(byte: ".", omittingEmptySubsequences: false)
     let names = parts.dropFirst().map(String.init)
@@ -139,12 +140,12 @@ struct TemplateParser {
     return .fields(term, names)
   }
 
-  /// Returns the empty text for a token that is no word.
+  /// Returns the word at this lookahead distance, or an empty string if the token is not a word.
   private func word(at distance: Int = 0) -> String {
     if case .word(let word) = rest.dropFirst(distance).first { word } else { "" }
   }
 
-  private mutating func take(_ expected: String) -> Bool {
+  private mutating func consume(_ expected: String) -> Bool {
     guard word() == expected else { return false }
     rest.removeFirst()
     return true

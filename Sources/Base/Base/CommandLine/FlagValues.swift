@@ -28,9 +28,10 @@ extension FlagError: CustomStringConvertible {
   }
 }
 
-/// What a command line said. Asking for a flag that was not declared, or as another kind, traps.
+/// The parsed flags and operands of a command line. Reading a flag that was not declared, or as
+/// another kind, traps.
 public struct FlagValues: Sendable {
-  /// What is no flag, in order.
+  /// The arguments that are not flags, in order.
   public private(set) var operands: [String] = []
   private var kinds: [String: FlagSet.Kind] = [:]
   private var texts: [String: [String]] = [:]
@@ -43,32 +44,32 @@ public struct FlagValues: Sendable {
     }
   }
 
-  /// Whether the command line or the environment gave the flag.
+  /// Returns whether the flag was set on the command line or in the environment.
   public func isGiven(_ name: String) -> Bool { sources[name] != nil }
 
-  /// Where the flag's value came from; nil where it is the default.
+  /// Returns the source of the flag's value, or nil if it is the default.
   public func source(of name: String) -> FlagSource? { sources[name] }
 
-  /// Empty where neither given nor defaulted.
+  /// Returns the flag's value, or an empty string if it has neither a value nor a default.
   public func text(_ name: String) -> String {
-    only(name, .text)
+    lastValue(name, .text)
   }
 
   /// Returns nil if the flag is missing or empty.
   public func givenText(_ flag: String) -> String? { text(flag).isEmpty ? nil : text(flag) }
 
   public func boolean(_ name: String) -> Bool {
-    FlagValue.boolean(only(name, .boolean)) ?? false
+    FlagValue.boolean(lastValue(name, .boolean)) ?? false
   }
 
-  /// Zero where neither given nor defaulted.
+  /// Returns the flag's value, or zero if it has neither a value nor a default.
   public func integer(_ name: String) -> Int64 {
-    Int64(only(name, .integer)) ?? 0
+    Int64(lastValue(name, .integer)) ?? 0
   }
 
-  /// Zero where neither given nor defaulted.
+  /// Returns the flag's value, or zero if it has neither a value nor a default.
   public func duration(_ name: String) -> Duration {
-    Duration(goText: only(name, .duration)) ?? .zero
+    Duration(goText: lastValue(name, .duration)) ?? .zero
   }
 
   public func repeated(_ name: String) -> [String] {
@@ -83,7 +84,7 @@ public struct FlagValues: Sendable {
   mutating func set(
     _ name: String, _ kind: FlagSet.Kind, to value: String, from source: FlagSource
   ) throws(FlagError) {
-    if let expected = FlagValue.complaint(about: value, as: kind) {
+    if let expected = FlagValue.validationError(of: value, as: kind) {
       throw .invalidValue(flag: name, value: value, source: source, expected: expected)
     }
     if kind == .repeated, sources[name] != nil {
@@ -94,16 +95,17 @@ public struct FlagValues: Sendable {
     sources[name] = source
   }
 
-  private func only(_ name: String, _ kind: FlagSet.Kind) -> String {
+  private func lastValue(_ name: String, _ kind: FlagSet.Kind) -> String {
     precondition(kinds[name] == kind, "--\(name) is not declared as \(kind)")
     return texts[name]?.last ?? ""
   }
 }
 
-/// How the texts of values are read.
+/// Parses and validates flag values.
 enum FlagValue {
-  /// What a value of this kind should have been; nil where `text` is one.
-  static func complaint(about text: String, as kind: FlagSet.Kind) -> String? {
+  /// Returns a description of the expected value if `text` is invalid for this kind, or nil if it
+  /// is valid.
+  static func validationError(of text: String, as kind: FlagSet.Kind) -> String? {
     let isValid =
       switch kind {
       case .text, .repeated: true
@@ -133,7 +135,7 @@ enum FlagValue {
     }
   }
 
-  /// The spellings that Go's strconv.ParseBool takes.
+  /// Parses the spellings that Go's strconv.ParseBool accepts.
   static func boolean(_ text: String) -> Bool? {
     switch text {
     case "1", "t", "T", "TRUE", "true", "True": true

@@ -1,5 +1,5 @@
-/// RFC 3339 section 5.6, as Kubernetes writes it: `Time` in whole seconds, `MicroTime` with six
-/// digits, logs with nine.
+/// RFC 3339 section 5.6, as Kubernetes writes it: `Time` with no fractional digits, `MicroTime`
+/// with six, and logs with nine.
 extension WallTime {
   public var rfc3339: String { CivilTime(self).text(fractionDigits: 0) }
 
@@ -7,18 +7,18 @@ extension WallTime {
 
   public var rfc3339Nano: String { CivilTime(self).text(fractionDigits: 9) }
 
-  /// Nil where the text is no date and time, or names a day that does not exist. Digits below a
-  /// millisecond are dropped; a leap second counts as the second before it.
+  /// Returns nil if the text is malformed, or names a day that does not exist. Digits below a
+  /// millisecond are dropped, and a leap second counts as the second before it.
   public init?(rfc3339 text: String) {
     var digits = DateDigits(Array(text.utf8))
-    guard let year = digits.number(4), digits.take("-"), let month = digits.number(2),
-      digits.take("-"), let day = digits.number(2), digits.take("T") || digits.take("t"),
-      let hour = digits.number(2), digits.take(":"), let minute = digits.number(2),
-      digits.take(":"), let second = digits.number(2), (1...12).contains(month),
+    guard let year = digits.number(4), digits.consume("-"), let month = digits.number(2),
+      digits.consume("-"), let day = digits.number(2), digits.consume("T") || digits.consume("t"),
+      let hour = digits.number(2), digits.consume(":"), let minute = digits.number(2),
+      digits.consume(":"), let second = digits.number(2), (1...12).contains(month),
       (1...Self.days(inMonth: month, of: year)).contains(day), hour < 24, minute < 60, second <= 60
     else { return nil }
     var milliseconds: Int64 = 0
-    if digits.take(".") {
+    if digits.consume(".") {
       guard let fraction = digits.fraction() else { return nil }
       milliseconds = fraction
     }
@@ -37,7 +37,8 @@ extension WallTime {
     }
   }
 
-  /// Days from 1970-01-01, by years that begin in March: the inverse of `CivilTime`.
+  /// Returns the days since 1970-01-01, using years that start in March. It is the inverse of
+  /// `CivilTime`.
   private static func days(toYear year: Int64, month: Int64, day: Int64) -> Int64 {
     let shifted = month <= 2 ? year - 1 : year
     let era = (shifted >= 0 ? shifted : shifted - 399) / 400
@@ -55,7 +56,7 @@ private struct DateDigits {
 
   var isAtEnd: Bool { rest.isEmpty }
 
-  mutating func take(_ character: Unicode.Scalar) -> Bool {
+  mutating func consume(_ character: Unicode.Scalar) -> Bool {
     guard let first = rest.first, UInt32(first) == character.value else { return false }
     rest = rest.dropFirst()
     return true
@@ -72,7 +73,7 @@ private struct DateDigits {
     return value
   }
 
-  /// Milliseconds from one digit or more.
+  /// Reads one or more fractional digits as milliseconds.
   mutating func fraction() -> Int64? {
     var value: Int64 = 0
     var count = 0
@@ -85,11 +86,11 @@ private struct DateDigits {
     return value
   }
 
-  /// Minutes east of UTC.
+  /// Reads a time zone offset, in minutes east of UTC.
   mutating func offset() -> Int64? {
-    if take("Z") || take("z") { return 0 }
-    let isWest = take("-")
-    guard isWest || take("+"), let hours = number(2), take(":"), let minutes = number(2),
+    if consume("Z") || consume("z") { return 0 }
+    let isWest = consume("-")
+    guard isWest || consume("+"), let hours = number(2), consume(":"), let minutes = number(2),
       hours < 24, minutes < 60
     else { return nil }
     return (hours * 60 + minutes) * (isWest ? -1 : 1)

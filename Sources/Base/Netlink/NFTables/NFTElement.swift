@@ -1,28 +1,30 @@
 public import Base
 
-/// Fields in a row, such as `10.96.0.1 . tcp . 443`. It needs no allocation.
+/// A concatenation of fields, such as `10.96.0.1 . tcp . 443`. It is stored inline.
 public struct NFTTuple: Hashable, Sendable {
   /// Each field is padded to whole words. A word's lowest byte is the first on the wire.
   private var words = InlineArray<10, UInt32>(repeating: 0)
   private(set) var count = 0
 
-  /// This many words hold two IPv6 addresses, a protocol and a port.
+  /// Enough words for two IPv6 addresses, a protocol and a port.
   static let countMax = 10
 
   public init() {}
 
-  public func and(_ address: IPAddress) -> Self {
+  public func appending(_ address: IPAddress) -> Self {
     let bits = address.bits
     return (0..<address.family.addressBytes / 4).reversed().reduce(self) {
-      $0.and(number: UInt32(truncatingIfNeeded: bits >> (32 * $1)).byteSwapped)
+      $0.appending(number: UInt32(truncatingIfNeeded: bits >> (32 * $1)).byteSwapped)
     }
   }
 
-  public func and(_ transport: IPProtocol) -> Self { and(number: UInt32(transport.rawValue)) }
+  public func appending(_ transport: IPProtocol) -> Self {
+    appending(number: UInt32(transport.rawValue))
+  }
 
-  public func and(port: UInt16) -> Self { and(number: UInt32(port.byteSwapped)) }
+  public func appending(port: UInt16) -> Self { appending(number: UInt32(port.byteSwapped)) }
 
-  public func and(number: UInt32) -> Self {
+  public func appending(number: UInt32) -> Self {
     precondition(count < Self.countMax, "too many fields for a tuple")
     var longer = self
     longer.words[count] = number
@@ -44,7 +46,7 @@ public struct NFTTuple: Hashable, Sendable {
     else { throw .malformed }
     self.init()
     for offset in stride(from: 0, to: bytes.count, by: 4) {
-      self = and(number: try bytes.number(at: offset))
+      self = appending(number: try bytes.number(at: offset))
     }
   }
 
@@ -73,7 +75,7 @@ public struct NFTElement: Hashable, Sendable {
     self.value = value
   }
 
-  /// Reads an answer to `NFTQuery.elements`.
+  /// Decodes a reply to `NFTQuery.elements`.
   public static func all(in message: NetlinkMessage) throws(NetlinkError) -> [NFTElement] {
     let items = try message.nftFields()[type: Field.listElements]?.nested() ?? []
     return try items.map { item throws(NetlinkError) in

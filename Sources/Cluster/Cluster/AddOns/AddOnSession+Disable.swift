@@ -5,34 +5,38 @@ import KubeClientCore
 import Linux
 
 extension AddOnSession {
-  /// Removes all that the add-on has made. Its data stays unless `purges` is set, and so does
-  /// whatever holds a user's objects. It may be cut short and repeated.
+  /// Removes everything that the add-on created, except objects that contain a user's objects. Its
+  /// data is retained unless `purges` is set. Safe to interrupt and repeat.
   func disable(purges: Bool) async throws {
-    let lock = try await takeLock()
+    let lock = try await acquireLock()
     try await checkDependents()
-    let earlier = try await ownRecord()
-    // After the store was restored from a backup, the host may have more than the record says.
-    var record = earlier ?? AddOnRecord(addOn, host: hostName)
+    let existingRecord = try await recordForUpdate()
+    // After the store is restored from a backup, the host may have files that the record does not
+    // list.
+    var record = existingRecord ?? AddOnRecord(addOn, host: hostName)
     record.state = .disabling
-    if earlier != nil { try await objects.save(record) }
+    if existingRecord != nil { try await objects.save(record) }
 
-    try host.withdraw()
+    try host.deregister()
     try processes.stop(host.processName)
-    try await HostPorts.publish(to: StoreAccess(plan: plan, folder: folder, loop: loop))
-    if let withdrawal = addOn.withdrawal { try await objects.carryOut(withdrawal) }
-    let kept = try await objects.remove(record.objects, purges: purges)
+    try await ReservedHostPorts.publish(
+      to: StoreAccess(plan: plan, directory: directory, loop: loop))
+    if let withdrawal = addOn.cleanup { try await objects.performCleanup(withdrawal) }
+    let retained = try await objects.remove(record.objects, purges: purges)
     try await removeImages()
     try host.removeFiles(purges: purges)
 
-    report(kept)
-    let hasData = Files.exists(host.dataFolder)
-    if hasData { steps.done("kept", "\(host.dataFolder): contains data; use --purge to delete it") }
-    if kept.isEmpty, !hasData {
+    reportRetained(retained)
+    let hasData = Files.exists(host.dataDirectory)
+    if hasData {
+      steps.done("kept", "\(host.dataDirectory): contains data; use --purge to delete it")
+    }
+    if retained.isEmpty, !hasData {
       try await objects.removeRecord()
       steps.done(addOn.name, "is disabled and completely removed")
     } else {
       record.state = .disabled
-      record.objects = kept.map(\.address)
+      record.objects = retained.map(\.address)
       try await objects.save(record)
       steps.done(addOn.name, "is disabled")
     }
@@ -48,9 +52,9 @@ extension AddOnSession {
     }
   }
 
-  /// A node lets go of an image a moment after the pod has left the API.
+  /// A node releases an image shortly after the pod is removed from the API.
   private func removeImages() async throws {
-    try await loop.awaiting(within: objects.timeLeft) {
+    try await loop.pollUntil(within: objects.timeLeft) {
       CommandError(
         "cannot delete the image of the add-on \(addOn.name): a pod still uses it",
         advice: "find the pod with 'keelson get pods -A', delete it, then run the command again")

@@ -4,10 +4,11 @@ import Linux
 import NodeAgent
 import NodeAgentCore
 
-/// The cluster that the sidecars beside a `keelson store up` form.
+/// The cluster that is formed by the sidecars of a `keelson store up`.
 ///
-/// The first sidecar records it as a separate `ClusterPlan`. So all sidecars get the addresses and
-/// certificates that `keelson up` would give them, and `keelson store down` finds what they made.
+/// The first sidecar records it as a separate `ClusterPlan`. All sidecars therefore get the
+/// addresses and certificates that `keelson up` would give them, and `keelson store down` can find
+/// the resources that they created.
 struct SidecarPlan {
   /// The plan of `cluster.json`, which has only the members.
   let store: ClusterPlan
@@ -49,24 +50,25 @@ struct SidecarPlan {
     plan.network.hostNodeCount = max(1, plan.nodes.count)
     func record(_ plan: ClusterPlan) throws { try Files.update(file, to: plan.encoded) }
     if needsNetwork {
-      let stands = try recorded?.activeNetwork(in: directory)?.stands() == true
+      let networkExists = try recorded?.activeNetwork(in: directory)?.exists() == true
       try NetworkPlanning(
-        folder: directory, options: .none(), earlier: stands ? recorded : store, steps: Steps()
-      ).settle(&plan, record: record)
-      HostFirewall(plan: plan, directory: directory).synchronize(steps: Steps())
+        directory: directory, options: .none(), earlier: networkExists ? recorded : store,
+        steps: StepPrinter()
+      ).setUp(&plan, record: record)
+      HostFirewall(plan: plan, directory: directory).synchronize(steps: StepPrinter())
     } else {
       try record(plan)
     }
-    _ = try CertificateUpkeep(plan: plan, folder: directory).run()
+    _ = try CertificateSync(plan: plan, directory: directory).run()
     return plan
   }
 
   /// Removes the default node if no agent has run it, since the proxy and DNS serve the first node.
   private func removeUnusedNode(from plan: inout ClusterPlan, for node: String) throws {
     guard store.isStandaloneStore, let first = plan.nodes.first,
-      !Files.exists(directory.identity(of: first))
+      !Files.exists(directory.pidFile(of: first))
     else { return }
-    let processes = try ClusterProcesses(folder: directory)
+    let processes = try ClusterProcesses(directory: directory)
     let daemons = plan.activeNetwork(in: directory)?.daemons ?? []
     guard try daemons.allSatisfy({ try processes.process($0.name) == nil }) else {
       throw CommandError(
@@ -88,7 +90,7 @@ struct SidecarPlan {
     plan.components = ClusterComponent.Role.allCases.map {
       ClusterComponent(role: $0, number: 1, metricsPort: ClusterComponent.defaultPort($0, 1))
     }
-    // An assumption for the controller manager, until a sidecar tries to create the network.
+    // The controller manager assumes this value until a sidecar tries to create the network.
     plan.network.isOn = Machine.userID == 0 && plan.nodeSettings.runtime == .containers
     return plan
   }
@@ -97,16 +99,16 @@ struct SidecarPlan {
   ///
   /// A controller manager or scheduler keeps running. It stays recorded for the store's next start,
   /// unless the store `becomesCluster` and gets its own.
-  func remove(becomesCluster: Bool = false, steps: Steps) throws {
-    let processes = try ClusterProcesses(folder: directory)
+  func remove(becomesCluster: Bool = false, steps: StepPrinter) throws {
+    let processes = try ClusterProcesses(directory: directory)
     for name in ClusterComponent.Role.allCases.map(\.rawValue)
     where try becomesCluster || processes.process(name) == nil {
-      try Files.removeTree(directory.identity(of: name))
+      try Files.removeTree(directory.pidFile(of: name))
     }
     guard var plan = try read() else { return }
     plan.members = []
     if !plan.nodes.isEmpty {
-      let stop = ClusterStop(plan: plan, folder: directory, steps: steps)
+      let stop = ClusterStop(plan: plan, directory: directory, steps: steps)
       try stop.stopProcesses()
       try stop.stopStore()
     }

@@ -6,8 +6,8 @@ import Linux
 import Objects
 import Registry
 
-/// What of a cluster runs on this host. The first `up`, `init` or `join` decides it, and
-/// `cluster.json` keeps it.
+/// The cluster processes and settings of this host. The first `up`, `init` or `join` creates the
+/// plan, and `cluster.json` stores it.
 public struct ClusterPlan: Hashable, Sendable {
   var token: String
   var members: [Member]
@@ -16,22 +16,23 @@ public struct ClusterPlan: Hashable, Sendable {
   var apiServers: [ClusterAPIServer] = []
   var nodeSettings = NodeSettings()
   var network = NetworkPlan()
-  var certificateTerms = CertificateTerms()
-  /// The user's own flags of the controller managers: values by name.
+  var certificateValidity = CertificateValidity()
+  /// The user's controller manager flags, by name.
   var controllerFlags: [String: String] = [:]
-  /// The user gives every API server these flags, each as `--NAME=VALUE`.
+  /// The user's API server flags, each as `--NAME=VALUE`.
   var apiServerFlags: [String] = []
   /// The members' `--quota-backend-bytes`; 0 leaves it at their default.
   var storeQuotaBytes: Int64 = 0
-  /// The folder held other files before the first `up`, so a purge takes only the cluster's.
-  var sharesFolder = false
-  /// One CA serves all trust domains: `--pki=simple`.
-  var hasOneAuthority = false
-  /// The first node's agent runs the API servers, controller managers and schedulers as static
-  /// pods.
+  /// Whether the directory contained other files before the first `up`, in which case a purge
+  /// deletes only the cluster's files.
+  var sharesDirectory = false
+  /// Whether one CA serves all trust domains (`--pki=simple`).
+  var hasSingleCA = false
+  /// Whether the first node's agent runs the API servers, controller managers and schedulers as
+  /// static pods.
   var hasStaticPods = false
-  /// Nil where the whole cluster is on this host.
-  var membership: Membership?
+  /// Nil for a single-host cluster.
+  var membership: HostMembership?
   /// The processes that `keelson store up` leaves stopped. Nil unless only the store runs.
   var inactive: InactiveProcesses?
 
@@ -55,7 +56,7 @@ public struct ClusterPlan: Hashable, Sendable {
 
     func clientURL(at host: IPv4Address) -> String { Self.url(host, clientPort) }
 
-    /// Nodes ask at the clients' port where the member has none for them.
+    /// Returns the URL for nodes. It uses the client port if the member has no port for nodes.
     func nodeURL(at host: IPv4Address) -> String { Self.url(host, nodePort ?? clientPort) }
 
     /// The port in `nodeURL(at:)`.
@@ -72,8 +73,8 @@ public struct ClusterPlan: Hashable, Sendable {
       "https://\(host):\(port(number, at: host))"
     }
 
-    /// On any address but loopback a Service's node port could take the member's traffic, so there
-    /// the member listens below their range.
+    /// Returns the port to use at an address. On non-loopback addresses, a Service's node port
+    /// could intercept the member's traffic, so the member listens below the node port range.
     private static func port(_ number: UInt16, at host: IPv4Address) -> UInt16 {
       !host.isLoopback && ServiceRanges().nodePorts.contains(Int64(number)) ? number - 3000 : number
     }
@@ -84,7 +85,7 @@ public struct ClusterPlan: Hashable, Sendable {
       self.peerPort = peerPort
     }
 
-    /// Fails if the value is not one that `json` gives.
+    /// Decodes the format of `json`. Fails if the value is malformed.
     init?(_ json: JSONValue) {
       func port(_ name: String) -> UInt16? { json[name]?.int64.flatMap { UInt16(exactly: $0) } }
       guard let name = json["name"]?.string, let client = port("clientPort"),
@@ -120,7 +121,7 @@ public struct ClusterPlan: Hashable, Sendable {
   static let membersMax = 5
   static let nodesMax = 100
 
-  /// The ports that member `index` has unless they are taken: 12379/12380, 22379/22380, ...
+  /// Returns the preferred ports of member `index`: 12379/12380, 22379/22380, ...
   static func defaultPorts(_ index: Int) -> (client: UInt16, peer: UInt16) {
     let base = UInt16(12_379 + 10_000 * index)
     return (base, base + 1)
@@ -129,15 +130,15 @@ public struct ClusterPlan: Hashable, Sendable {
   static func memberName(_ index: Int) -> String { "s\(index + 1)" }
   static func nodeName(_ index: Int) -> String { "n\(index + 1)" }
 
-  /// Every port that a process of the cluster has for itself.
+  /// The ports on which the cluster's processes listen.
   var ports: Set<UInt16> { Set(listeners.map(\.port)) }
 
   /// The same ports, each with the name of its process.
   var listeners: [(process: String, port: UInt16)] {
-    let ofMembers = members.flatMap { member in
+    let memberPorts = members.flatMap { member in
       member.ports(at: .loopback).map { (member.name, $0) }
     }
-    return ofMembers + apiServers.map { ($0.name, $0.port) }
+    return memberPorts + apiServers.map { ($0.name, $0.port) }
       + components.map { ($0.name, $0.metricsPort) }
   }
 
@@ -152,7 +153,7 @@ public struct ClusterPlan: Hashable, Sendable {
   var isStandaloneStore: Bool { inactive == InactiveProcesses() }
 
   /// Whether this host has the keys of the CAs. Such a host also updates the certificate roles.
-  var hasAuthorityKeys: Bool { isStoreOnly || roles.contains(.controlPlane) }
+  var hasCAKeys: Bool { isStoreOnly || roles.contains(.controlPlane) }
 
   /// Removes every process except the members, and records them in `inactive`.
   mutating func reduceToStore() {
@@ -169,7 +170,7 @@ public struct ClusterPlan: Hashable, Sendable {
     self.inactive = nil
   }
 
-  var hasNodePorts: Bool { !hasOneAuthority && members.allSatisfy { $0.nodePort != nil } }
+  var hasNodePorts: Bool { !hasSingleCA && members.allSatisfy { $0.nodePort != nil } }
 
   /// Grows to `count` nodes; never shrinks, since pods may run on them.
   mutating func grow(toNodes count: Int) {
@@ -178,13 +179,14 @@ public struct ClusterPlan: Hashable, Sendable {
 
   // MARK: - Files
 
-  /// Programs that know only the first format would misread a plan that needs the second.
+  /// The file formats. The second is written only when needed, because older releases would misread
+  /// such a plan.
   private static let formats = ["keelson.cluster/1", "keelson.cluster/2"]
 
   var encoded: Bytes {
-    let isPlain = membership == nil && !hasOneAuthority && !hasStaticPods && network.ipv6 == nil
+    let fitsFirstFormat = membership == nil && !hasSingleCA && !hasStaticPods && network.ipv6 == nil
     var object = JSONObject()
-    object["format"] = .string(Self.formats[isPlain ? 0 : 1])
+    object["format"] = .string(Self.formats[fitsFirstFormat ? 0 : 1])
     object["members"] = .array(members.map(\.json))
     // The `up` of an earlier version ignores `storeOnly`. It adds the missing components, and so
     // writes the file again without that field.
@@ -193,16 +195,16 @@ public struct ClusterPlan: Hashable, Sendable {
     object["apiServers"] = .array((inactive?.apiServers ?? apiServers).map(\.json))
     if isStoreOnly { object["storeOnly"] = true }
     for setting in settings.object?.members ?? [] { object[setting.name] = setting.value }
-    object["sharesFolder"] = .bool(sharesFolder)
+    object["sharesFolder"] = .bool(sharesDirectory)
     object["membership"] = membership?.json
     return Bytes(JSONValue.object(object).text(.indented) + "\n")
   }
 
-  /// A host that joins is given these by the cluster.
+  /// The cluster-wide settings, which a joining host receives.
   var settings: JSONValue {
     [
       "token": .string(token), "nodeSettings": nodeSettings.json, "network": network.json,
-      "certificateTerms": certificateTerms.json, "hasOneAuthority": .bool(hasOneAuthority),
+      "certificateTerms": certificateValidity.json, "hasOneAuthority": .bool(hasSingleCA),
       "hasStaticPods": .bool(hasStaticPods), "apiServerFlags": .strings(apiServerFlags),
       "storeQuotaBytes": .number(storeQuotaBytes),
       "controllerFlags": .object(
@@ -231,8 +233,8 @@ public struct ClusterPlan: Hashable, Sendable {
     components = try Self.list("components", in: value, ClusterComponent.init)
     apiServers = try Self.list("apiServers", in: value, ClusterAPIServer.init)
     nodes = try Self.list("nodes", in: value) { $0.string }
-    membership = try Self.field("membership", in: value, Membership.init)
-    sharesFolder = value["sharesFolder"]?.bool == true
+    membership = try Self.field("membership", in: value, HostMembership.init)
+    sharesDirectory = value["sharesFolder"]?.bool == true
     guard members.isEmpty != roles.contains(.store) else { throw .invalid(field: "members") }
     guard nodes.count <= Self.nodesMax, roles.isServer || !nodes.isEmpty,
       podRanges(ofNode: max(0, nodes.count - 1)).count == clusterRanges.count
@@ -240,15 +242,15 @@ public struct ClusterPlan: Hashable, Sendable {
     if value["storeOnly"] == true, membership == nil { reduceToStore() }
   }
 
-  /// Makes a plan without any process from what `settings` gives.
+  /// Creates a plan without processes from the format of `settings`.
   init(settings value: JSONValue) throws(Failure) {
     guard let token = value["token"]?.string else { throw .invalid(field: "token") }
     self.init(token: token, members: [], nodes: [])
     nodeSettings = try Self.field("nodeSettings", in: value, NodeSettings.init) ?? nodeSettings
     network = try Self.field("network", in: value, NetworkPlan.init) ?? network
-    certificateTerms =
-      try Self.field("certificateTerms", in: value, CertificateTerms.init) ?? certificateTerms
-    hasOneAuthority = value["hasOneAuthority"]?.bool == true
+    certificateValidity =
+      try Self.field("certificateTerms", in: value, CertificateValidity.init) ?? certificateValidity
+    hasSingleCA = value["hasOneAuthority"]?.bool == true
     hasStaticPods = value["hasStaticPods"]?.bool == true
     apiServerFlags = try Self.list("apiServerFlags", in: value) { $0.string }
     storeQuotaBytes = value["storeQuotaBytes"]?.int64 ?? 0
@@ -275,30 +277,30 @@ public struct ClusterPlan: Hashable, Sendable {
     return decoded
   }
 
-  /// Returns what an earlier `up`, `init` or `join` decided; nil where there was none.
-  public static func read(_ folder: ClusterDirectory) throws -> ClusterPlan? {
+  /// Reads the plan that an earlier `up`, `init` or `join` saved. Returns nil if there is none.
+  public static func read(_ directory: ClusterDirectory) throws -> ClusterPlan? {
     let bytes: Bytes
     do throws(Errno) {
-      bytes = try Files.read(folder.clusterFile)
+      bytes = try Files.read(directory.clusterFile)
     } catch {
       if error == .notFound { return nil }
-      throw CommandError("cannot read \(folder.clusterFile): \(error)")
+      throw CommandError("cannot read \(directory.clusterFile): \(error)")
     }
     var plan: ClusterPlan
     do throws(Failure) {
       plan = try ClusterPlan(decoding: bytes)
     } catch {
       throw CommandError(
-        "\(folder.clusterFile): \(error)", advice: "restore the file from a backup")
+        "\(directory.clusterFile): \(error)", advice: "restore the file from a backup")
     }
-    try plan.membership?.readServers(in: folder)
+    try plan.membership?.readServers(in: directory)
     return plan
   }
 
-  public static func existing(in folder: ClusterDirectory) throws -> ClusterPlan {
-    guard let plan = try read(folder) else {
+  public static func existing(in directory: ClusterDirectory) throws -> ClusterPlan {
+    guard let plan = try read(directory) else {
       throw CommandError(
-        "no cluster in \(folder.path)",
+        "no cluster in \(directory.path)",
         advice: "create one with 'keelson up' (single host) or 'keelson init' (multiple hosts)")
     }
     return plan

@@ -5,11 +5,11 @@ import JSON
 import Linux
 import Objects
 
-/// A user's own kubeconfig.
+/// The user's kubeconfig file.
 struct KubeconfigFile {
   let path: String
 
-  /// Throws where `merge` would, before anything is started.
+  /// Throws if `merge` would fail to read the file. Call it before anything is started.
   func check() throws {
     _ = try read()
   }
@@ -26,19 +26,19 @@ struct KubeconfigFile {
     }
   }
 
-  /// Adds a cluster; the file is replaced as a whole or not at all. Comments do not survive, as
-  /// under `kubectl config`. Gives what was done, for the user.
+  /// Adds a cluster, and replaces the file atomically. Comments are lost, as with `kubectl config`.
+  /// Returns a message for the user.
   func merge(_ addition: Kubeconfig) throws -> String {
     let target = try target()
-    let isThere = Files.exists(target)
-    let mode = isThere ? try Files.status(target).mode & 0o777 : 0o600
+    let exists = Files.exists(target)
+    let mode = exists ? try Files.status(target).mode & 0o777 : 0o600
     let before = try read()
     var merged = before.config
     let name = merged.availableName(for: addition)
     merged.merge(addition.renamed(to: name))
     if merged.encoded != before.text {
       do throws(Errno) {
-        if !isThere { try Files.makeFolders(Files.folder(of: target)) }
+        if !exists { try Files.makeDirectories(Files.directory(of: target)) }
         try Files.replace(target, with: merged.encoded, mode: mode)
       } catch {
         throw CommandError("cannot write \(target): \(error)", advice: "omit --merge-kubeconfig")
@@ -47,12 +47,13 @@ struct KubeconfigFile {
     return "added context \(name) to \(path) and set it as the current context"
   }
 
-  /// A link stays one: what it points to is replaced.
+  /// Returns the file to replace. For a symbolic link, that is its target, so that the link is
+  /// preserved.
   private func target() throws(Errno) -> String {
     guard Files.exists(path), try Files.status(path, followLinks: false).kind == .link else {
       return path
     }
     let link = try Files.linkTarget(path)
-    return link.hasPrefix(bytes: "/") ? link : Files.folder(of: path) + "/" + link
+    return link.hasPrefix(bytes: "/") ? link : Files.directory(of: path) + "/" + link
   }
 }

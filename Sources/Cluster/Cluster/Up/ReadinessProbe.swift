@@ -6,8 +6,8 @@ import HTTP
 import NodeAgent
 import Transport
 
-/// The answer of a process to `GET /readyz`.
-enum Readiness: Hashable {
+/// The result of a `GET /readyz` request to a process.
+enum ProcessReadiness: Hashable {
   case ready
   case notReady(String)
   case unreachable(String)
@@ -21,7 +21,7 @@ enum Readiness: Hashable {
   }
 }
 
-/// Asks the processes of a cluster on this host whether they are ready.
+/// Checks whether the cluster's processes on this host are ready.
 struct ReadinessProbe: Sendable {
   let http: HTTPClient
   private let loop: EventLoop
@@ -29,22 +29,25 @@ struct ReadinessProbe: Sendable {
 
   private static var timeout: Duration { ClusterStatus.timeout }
 
-  /// Makes a probe for plain HTTP.
+  /// Creates a probe for plain HTTP.
   init(loop: EventLoop) {
     http = HTTPClient(loop: loop, settings: ChannelSettings())
     self.loop = loop
   }
 
-  /// Makes a probe for the API servers, which asks as their administrator.
-  init(plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop, bodyBytesMax: Int = 16 << 20)
+  /// Creates a probe for the API servers, which authenticates as the administrator.
+  init(
+    plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop, bodyBytesMax: Int = 16 << 20
+  )
     throws(CryptoError)
   {
     let administrator = TLSCredentials(
-      certificateFile: folder.certificate("api/kubernetes-admin"),
-      privateKeyFile: folder.key("api/kubernetes-admin"))
+      certificateFile: directory.certificate("api/kubernetes-admin"),
+      privateKeyFile: directory.key("api/kubernetes-admin"))
     let tls = try TLSContext(
       .client(
-        administrator, trustedFile: plan.trusted(.api, in: folder), protocols: ["http/1.1"]))
+        administrator, trustedFile: plan.caBundlePath(.api, in: directory), protocols: ["http/1.1"])
+    )
     http = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls), bodyBytesMax: bodyBytesMax)
     self.loop = loop
   }
@@ -62,11 +65,11 @@ struct ReadinessProbe: Sendable {
   }
 
   /// `check` is the path of a single check, such as `/etcd`.
-  func state(of server: ClusterAPIServer, check: String = "") async -> Readiness {
+  func state(of server: ClusterAPIServer, check: String = "") async -> ProcessReadiness {
     await state(at: server.url, path: "/readyz" + check)
   }
 
-  /// Reads the faults that leave an API server ready from its metrics.
+  /// Reads from an API server's metrics the faults that do not affect its readiness.
   func faults(of server: ClusterAPIServer) async throws -> (
     unreadableKeys: Int, isHistoryFailing: Bool
   ) {
@@ -79,7 +82,7 @@ struct ReadinessProbe: Sendable {
 
   func state(
     of daemon: ClusterNetwork.Daemon, in network: ClusterNetwork, _ processes: ClusterProcesses
-  ) async throws -> Readiness {
+  ) async throws -> ProcessReadiness {
     guard try processes.process(daemon.name) != nil else { return .unreachable("not running") }
     // Without the bridge, the request would go to the default gateway.
     if let bridge = network.bridge, try bridge.owner() != .thisCluster {
@@ -89,12 +92,12 @@ struct ReadinessProbe: Sendable {
   }
 
   /// Whether a controller manager or scheduler responds at all.
-  func liveness(of component: ClusterComponent) async -> Readiness {
+  func liveness(of component: ClusterComponent) async -> ProcessReadiness {
     await state(at: "http://127.0.0.1:\(component.metricsPort)", path: "/livez")
   }
 
-  /// Whether a request times out. A refused one does not count, because a sidecar may be starting,
-  /// or its user may have chosen another port.
+  /// Whether a request times out. A refused connection does not count, because a sidecar may be
+  /// starting, or its user may have chosen another port.
   func timesOut(at origin: String) async -> Bool {
     do {
       _ = try await get(URL(origin + "/readyz"))
@@ -105,7 +108,7 @@ struct ReadinessProbe: Sendable {
     }
   }
 
-  private func state(at origin: String, path: String = "/readyz") async -> Readiness {
+  private func state(at origin: String, path: String = "/readyz") async -> ProcessReadiness {
     do {
       let response = try await get(URL(origin + path))
       return response.status == .ok ? .ready : .notReady(response.body.text)

@@ -1,6 +1,6 @@
 public import Base
 
-/// One host's observations of itself. The host agent serves them to the other hosts.
+/// The health that a host observes locally. The host agent serves it to the other hosts.
 public struct HostHealth: Hashable, Sendable {
   public var version: String
   /// The host's clock at the end of the observation.
@@ -113,9 +113,9 @@ public struct HostHealth: Hashable, Sendable {
     public let name: String
     public let isCA: Bool
     /// Nil if the certificate is missing or damaged.
-    public let lifetime: Lifetime?
+    public let lifetime: CertificateLifetime?
 
-    public init(name: String, isCA: Bool, lifetime: Lifetime?) {
+    public init(name: String, isCA: Bool, lifetime: CertificateLifetime?) {
       self.name = name
       self.isCA = isCA
       self.lifetime = lifetime
@@ -142,7 +142,7 @@ public struct MemberHealth: Hashable, Sendable {
   /// The `errors` of the status response. An alarm has the form "memberID:7 alarm:NOSPACE ".
   public var errors: [String] = []
 
-  /// The failure of a member that has accepted the connection.
+  /// The failure of a member that accepted the connection but did not respond in time.
   public static let slowResponse = "request timed out"
 
   public init(name: String, host: String, url: String) {
@@ -159,9 +159,9 @@ public struct MemberHealth: Hashable, Sendable {
   /// The alarms that the member knows, each with the hexadecimal ID of the affected member.
   var alarms: [(name: String, member: String)] {
     errors.compactMap { error in
-      let words = error.split(byte: " ").map(String.init)
-      guard let alarm = words.last?.removingPrefix("alarm:") else { return nil }
-      let member = words.first?.removingPrefix("memberID:").flatMap { UInt64($0) } ?? 0
+      let fields = error.split(byte: " ").map(String.init)
+      guard let alarm = fields.last?.removingPrefix("alarm:") else { return nil }
+      let member = fields.first?.removingPrefix("memberID:").flatMap { UInt64($0) } ?? 0
       return (String(alarm), String(member, radix: 16))
     }
   }

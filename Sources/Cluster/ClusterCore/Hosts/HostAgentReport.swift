@@ -1,14 +1,14 @@
 import Base
 public import JSON
 
-/// What a host agent has recorded in the store about its host. Earlier releases record nothing.
+/// The status that a host agent records in the store for its host. Earlier releases record nothing.
 public struct HostAgentReport: Hashable, Sendable {
   public var version: String
   /// Whether all client certificates of the host contain its uid.
   public var hasHostCertificates = false
   /// The generation of the CAs that the host trusts and has its certificates from, or 0 while it
   /// is changing them. Nil for a version that does not report it.
-  public var authoritiesGeneration: Int64?
+  public var caGeneration: Int64?
   /// The `ClusterSettings.id` that `state` refers to.
   public var settingsID = ""
   public var state = State.applied
@@ -25,15 +25,15 @@ public struct HostAgentReport: Hashable, Sendable {
     self.version = version
   }
 
-  /// Fails if the value is not one that `json` gives. A node writes the strings, and a terminal
-  /// shows them, so they are reduced to printable characters.
+  /// Decodes the format of `json`, and fails if it is malformed. Strings are reduced to printable
+  /// characters, because a node writes them and a terminal shows them.
   public init?(_ json: JSONValue?) {
     guard let version = json?["version"]?.string,
       let state = json?["state"]?.string.flatMap(State.init(rawValue:))
     else { return nil }
     (self.version, self.state) = (Self.printable(version), state)
     hasHostCertificates = json?["hasHostCertificates"]?.bool == true
-    authoritiesGeneration = json?["authoritiesGeneration"]?.int64
+    caGeneration = json?["authoritiesGeneration"]?.int64
     settingsID = json?["settingsID"]?.string ?? ""
     reason = Self.printable(json?["reason"]?.string ?? "")
     overrides = (json?["overrides"]?.array ?? []).compactMap(\.string).map(Self.printable)
@@ -44,7 +44,7 @@ public struct HostAgentReport: Hashable, Sendable {
       "version": .string(version), "hasHostCertificates": .bool(hasHostCertificates),
       "settingsID": .string(settingsID), "state": .string(state.rawValue),
       "reason": .string(Self.printable(reason)), "overrides": .array(overrides.map { .string($0) }),
-      "authoritiesGeneration": authoritiesGeneration.map { .number(JSONNumber($0)) } ?? .null,
+      "authoritiesGeneration": caGeneration.map { .number(JSONNumber($0)) } ?? .null,
     ]
   }
 

@@ -1,16 +1,17 @@
 public import Base
 public import JSON
 
-/// The word with which a host joins, `ID.SECRET.PIN` in hexadecimal digits. By the secret the
-/// cluster knows the host, and by the pin the host knows the cluster.
+/// The token with which a host joins: `ID.SECRET.PIN` in hexadecimal. The secret authenticates the
+/// host to the cluster, and the pin authenticates the cluster to the host.
 public struct JoinToken: Hashable, Sendable, LosslessStringConvertible {
-  /// It names the token, and is no secret.
+  /// The token's ID, which is not secret.
   public let id: String
   public let secret: String
-  /// The first 128 bits of the SHA-256 of the CA that vouches for the registrars.
+  /// The first 128 bits of the SHA-256 fingerprint of the CA that signs the bootstrap servers'
+  /// certificates.
   public let pin: String
 
-  /// A new token takes this many random bytes.
+  /// The number of random bytes in a new token.
   public static let randomByteCount = 13
   private static let lengths = (id: 6, secret: 20, pin: 32)
 
@@ -23,7 +24,7 @@ public struct JoinToken: Hashable, Sendable, LosslessStringConvertible {
     pin = String(fingerprint.prefix(Self.lengths.pin))
   }
 
-  /// Reads a token as people paste it, with spaces or line ends around or within it.
+  /// Parses a token, ignoring any spaces or line breaks from pasting.
   public init?(_ text: String) {
     let parts = text.lowercased().filter { !$0.isWhitespace }
       .split(byte: ".", omittingEmptySubsequences: false).map(String.init)
@@ -35,21 +36,22 @@ public struct JoinToken: Hashable, Sendable, LosslessStringConvertible {
 
   public var description: String { "\(id).\(secret).\(pin)" }
 
-  public func pins(fingerprint: String) -> Bool { fingerprint.hasPrefix(pin) }
+  public func matchesPin(fingerprint: String) -> Bool { fingerprint.hasPrefix(pin) }
 }
 
-/// What the store keeps of a token. Whoever reads it cannot join by it.
+/// The store's record of a join token. It has only a hash of the secret, so it cannot be used to
+/// join.
 public struct JoinGrant: Hashable, Sendable {
   /// The SHA-256 of the secret.
   private let digest: String
-  /// A host may ask for any of these.
+  /// The roles that a joining host may request.
   public let roles: HostRoles
-  public let end: WallTime
+  public let expiry: WallTime
   /// The host that the token replaces. Such a token admits no other name.
   public var replaced: ReplacedHost?
 
-  /// A host at the time when its replacement was allowed. The replacement gets another uid, so the
-  /// token cannot replace it in turn.
+  /// The identity of a host at the time when its replacement was allowed. The replacement gets a
+  /// new uid, so the token cannot be used again.
   public struct ReplacedHost: Hashable, Sendable {
     public let name: String
     /// Nil if no host had the name.
@@ -61,31 +63,33 @@ public struct JoinGrant: Hashable, Sendable {
     }
   }
 
-  public init(digest: String, roles: HostRoles, end: WallTime) {
+  public init(digest: String, roles: HostRoles, expiry: WallTime) {
     self.digest = digest
     self.roles = roles
-    self.end = end
+    self.expiry = expiry
   }
 
   /// The error for an invalid token. It does not reveal whether the token exists.
-  public static let unknown =
+  public static let unknownTokenMessage =
     "the join token is unknown or has expired; "
     + "run 'keelson token create' on a control plane host"
 
   /// Returns the reason why a secret with this digest does not grant the roles, or nil if it does.
-  public func objection(to wanted: HostRoles, digest shown: String, at now: WallTime) -> String? {
-    guard shown == digest, now < end else { return Self.unknown }
-    if roles.isSuperset(of: wanted) { return nil }
+  public func rejectionReason(
+    to requestedRoles: HostRoles, digest presentedDigest: String, at now: WallTime
+  ) -> String? {
+    guard presentedDigest == digest, now < expiry else { return Self.unknownTokenMessage }
+    if roles.isSuperset(of: requestedRoles) { return nil }
     return "the join token allows only the roles \(roles); "
-      + "run 'keelson token create --roles \(wanted)' on a control plane host"
+      + "run 'keelson token create --roles \(requestedRoles)' on a control plane host"
   }
 
-  /// Fails if the value is not one that `json` gives.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
-    guard let digest = json?["digest"]?.string, let end = json?["endMilliseconds"]?.int64,
+    guard let digest = json?["digest"]?.string, let expiry = json?["endMilliseconds"]?.int64,
       let roles = json?["roles"]?.string.flatMap({ HostRoles($0) })
     else { return nil }
-    self.init(digest: digest, roles: roles, end: WallTime(milliseconds: end))
+    self.init(digest: digest, roles: roles, expiry: WallTime(milliseconds: expiry))
     replaced = json?["replacedName"]?.string.map {
       ReplacedHost(name: $0, uid: json?["replacedUID"]?.string)
     }
@@ -94,7 +98,7 @@ public struct JoinGrant: Hashable, Sendable {
   public var json: JSONValue {
     [
       "digest": .string(digest), "roles": .string("\(roles)"),
-      "endMilliseconds": .number(JSONNumber(end.milliseconds)),
+      "endMilliseconds": .number(JSONNumber(expiry.milliseconds)),
       "replacedName": (replaced?.name).map(JSONValue.string) ?? .null,
       "replacedUID": (replaced?.uid).map(JSONValue.string) ?? .null,
     ]

@@ -3,24 +3,24 @@ public struct HostAgentPlan: Hashable, Sendable {
   private let registration: RegistrationPlan
   private let records: HostRecords
   /// Whether the store's CAs differ from those that this watch has saved.
-  public var hasNewAuthorities = true
+  public var hasNewCAs = true
   /// Whether this host's CAs have a later generation than the store's.
-  public var hasLaterAuthorities = false
+  public var hasNewerLocalCAs = false
   /// The server list that this watch has saved.
   public var savedServers: HostList?
 
   public enum Step: Hashable, Sendable {
     /// Saves the history, and the deny lists that follow from it.
     case saveHistory(HostHistory)
-    /// The change that this step makes to the store causes the next plan.
+    /// This step changes the store, which triggers the next plan.
     case register(RegistrationPlan.Step)
-    case saveAuthorities
+    case saveCAs
     /// Stores this host's CAs if they are still later than the store's.
-    case uploadAuthorities
+    case uploadCAs
     case saveServers(HostList)
     /// Passes the records to the jobs that apply the settings and rotate the CAs.
     case publishRecords
-    /// Commits the writes unless the records have changed, which causes the next plan.
+    /// Commits the writes unless the records have changed. The commit triggers the next plan.
     case repeatRemoval([HostRecords.Write])
   }
 
@@ -40,10 +40,10 @@ public struct HostAgentPlan: Hashable, Sendable {
     let servers = history.excludingRemoved(registration.list).servers
     // The first host has not finished `init`.
     guard !servers.hosts.isEmpty else { return steps }
-    if hasLaterAuthorities, registration.host.roles.contains(.controlPlane) {
-      steps.append(.uploadAuthorities)
+    if hasNewerLocalCAs, registration.host.roles.contains(.controlPlane) {
+      steps.append(.uploadCAs)
     }
-    if hasNewAuthorities { steps.append(.saveAuthorities) }
+    if hasNewCAs { steps.append(.saveCAs) }
     if servers != savedServers { steps.append(.saveServers(servers)) }
     steps.append(.publishRecords)
     guard registration.host.roles.isServer else { return steps }

@@ -8,7 +8,7 @@ public struct CommandTable: Sendable {
   public let rows: [Command]
   /// The subcommand that runs if the arguments name none.
   let defaultVerb: String?
-  /// What to run instead of a command that users know from another tool, by that command's name.
+  /// The equivalent commands to suggest for the command names of other tools.
   let substitutes: [String: String]
 
   public init(
@@ -32,13 +32,13 @@ public struct CommandTable: Sendable {
     if let row = find(name) { return row.run(rest) }
     guard isHelp || name == "help" else { return reject(name) }
     guard let topic = rest.first else {
-      say(usage, terminator: "")
+      printOutput(usage, terminator: "")
       return 0
     }
     return find(topic)?.run(rest.dropFirst() + ["--help"]) ?? reject(topic)
   }
 
-  /// The rows without those whose name starts with two underscores, which only programs run.
+  /// The rows without the internal commands, whose names start with two underscores.
   public var visibleRows: [Command] { rows.filter { !$0.name.hasPrefix("__") } }
 
   public func find(_ name: String) -> Command? {
@@ -56,8 +56,8 @@ public struct CommandTable: Sendable {
     let names = visibleRows.flatMap { [$0.name] + $0.aliases }
     let guess = Spelling.nearest(to: name, among: names).map { "; did you mean \"\($0)\"?" }
     let hint = substitutes[name].map { "; use \($0)" } ?? guess ?? ""
-    complain("unknown command \"\(name)\" for \"\(program)\"\(hint)")
-    complain("Run '\(program) help' to list the commands.")
+    printError("unknown command \"\(name)\" for \"\(program)\"\(hint)")
+    printError("Run '\(program) help' to list the commands.")
     return 2
   }
 

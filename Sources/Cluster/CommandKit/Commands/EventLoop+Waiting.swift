@@ -2,16 +2,16 @@ import Base
 public import EventLoop
 import Linux
 
-/// A command waits by its loop's own timers. `Task.sleep` would start Dispatch's threads, whose
+/// Waits that use the event loop's own timers. `Task.sleep` would start Dispatch's threads, whose
 /// timers never fire under faketime.
 extension EventLoop {
-  /// Waits until `condition` gives a value, and throws `failure` where it does not in time.
+  /// Polls until `condition` returns a value. Throws `failure` on timeout.
   @discardableResult
-  public func awaiting<Value>(
-    within limit: Duration, every interval: Duration = .milliseconds(25),
+  public func pollUntil<Value>(
+    within timeout: Duration, every interval: Duration = .milliseconds(25),
     _ failure: () -> CommandError, _ condition: () async throws -> Value?
   ) async throws -> Value {
-    let deadline = Machine.now() + limit
+    let deadline = Machine.now() + timeout
     while true {
       if let value = try await condition() { return value }
       guard Machine.now() < deadline else { throw failure() }

@@ -2,7 +2,7 @@ public import Base
 import EventLoop
 
 extension FlagSet {
-  /// Declares the flags of a command that works on a cluster's folder.
+  /// Declares the flags of a command that works on a cluster directory.
   public static func ofCluster(_ command: String, operands: String = "") -> FlagSet {
     var flags = FlagSet(command: command, operands: operands, environmentPrefixes: ["KEELSON_"])
     flags.declare(
@@ -13,6 +13,6 @@ extension FlagSet {
 
 /// Returns `--dir`, or its default.
 public func clusterPath(_ values: FlagValues) -> String {
-  let given = values.text("dir")
-  return given.isEmpty ? ClusterDirectory.defaultPath : given
+  let path = values.text("dir")
+  return path.isEmpty ? ClusterDirectory.defaultPath : path
 }

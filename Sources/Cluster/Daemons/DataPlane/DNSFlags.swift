@@ -6,7 +6,7 @@ import NodeAgent
 import NodeAgentCore
 import NodeNetwork
 
-/// The flags of `keelson dns`, and the settings that they spell.
+/// The flags of `keelson dns`, and their conversion to settings.
 struct DNSFlags {
   let values: FlagValues
 
@@ -73,26 +73,26 @@ struct DNSFlags {
   }
 
   func settings() throws(BadFlag) -> DNSSettings {
-    // Agents take an empty domain for "no search list", and `up` hands theirs on.
+    // For agents, an empty domain means "no search list", and `up` passes their value on.
     guard let domain = DomainName(text("cluster-domain") ?? NetworkSettings().clusterDomain) else {
       throw BadFlag("--cluster-domain: expected a domain name, such as cluster.local")
     }
     let services = try values.ranges("service-cidr", freeBitsMin: 4)
     var settings = DNSSettings(address: try address(in: services[0]), domain: domain)
     settings.clusterRanges = try values.ranges("cluster-cidr", freeBitsMin: 2) + services
-    settings.furtherClients = try furtherClients()
+    settings.additionalClients = try additionalClients()
     settings.upstreams = try upstreams()
     for stub in try StubDomain.all(values.list("stub-domain"), flag: "stub-domain") {
-      // Such a query would only wait for itself.
+      // Forwarding to this server's own address would create a loop.
       guard stub.server != SocketAddress(settings.address) else { continue }
       settings.stubDomains[stub.domain, default: []].append(stub.server)
     }
     settings.upstreamNetwork = text("upstream-netns")
-    settings.folder = text("data-dir")
+    settings.directory = text("data-dir")
     let links = values.repeated("agent-dir").map(ResolverLinks.init)
-    settings.resolverFolders = links.map(\.path)
+    settings.resolverDirectories = links.map(\.path)
     settings.namespace = { address in links.compactMap { $0.pod(at: address) }.first?.namespace }
-    if let reports = settings.folder.map(DNSBudgetReports.init) {
+    if let reports = settings.directory.map(DNSBudgetReports.init) {
       settings.reportExcess = reports.add
     }
     return settings
@@ -111,7 +111,7 @@ struct DNSFlags {
     return address.endpoint
   }
 
-  private func furtherClients() throws(BadFlag) -> [IPRange] {
+  private func additionalClients() throws(BadFlag) -> [IPRange] {
     let allowed = values.list("allow").compactMap { IPRange($0) }
     guard allowed.count == values.list("allow").count else {
       throw BadFlag("--allow: expected CIDR ranges, such as 192.0.2.0/24")
@@ -124,10 +124,10 @@ struct DNSFlags {
   }
 
   private func upstreams() throws(BadFlag) -> DNSSettings.Upstreams {
-    let given = values.list("forward")
-    if given.isEmpty, let path = text("resolv-conf") { return .listed(path: path) }
-    let servers = given.compactMap(Self.server)
-    guard servers.count == given.count else {
+    let forwarders = values.list("forward")
+    if forwarders.isEmpty, let path = text("resolv-conf") { return .resolvConf(path: path) }
+    let servers = forwarders.compactMap(Self.server)
+    guard servers.count == forwarders.count else {
       throw BadFlag(
         "--forward: expected IP addresses with optional ports, such as 192.0.2.53 or "
           + "[2001:db8::53]:5353")

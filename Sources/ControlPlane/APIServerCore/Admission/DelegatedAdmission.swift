@@ -5,11 +5,11 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Answers a component or `keelson apply` with the Txn for a step, after webhooks and policies have
-/// been asked about it. See `DelegatedStep`.
+/// Runs webhooks and policies on a step from a component or `keelson apply`, and responds with the
+/// step's Txn. See `DelegatedStep`.
 ///
-/// No role grants this path. Its answers show whole objects, so it is for those only who can read
-/// these objects in the store anyway.
+/// No role grants this path. Its responses contain complete objects, so it is limited to users who
+/// can already read them in the store.
 enum DelegatedAdmission {
   private static let controllerManager = "system:kube-controller-manager"
   private static let scheduler = "system:kube-scheduler"
@@ -18,15 +18,15 @@ enum DelegatedAdmission {
   ]
 
   static func verdict(
-    _ exchange: inout Exchange, _ serving: Serving, _ context: inout PlanContext
-  ) throws(APIStatus) -> Verdict {
+    _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
+  ) throws(APIStatus) -> HandlerAction {
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
     let attributes = Authorization.attributes(of: exchange.info)
     guard user.isMaster || user.name == controllerManager || user.name == scheduler else {
       throw Authorization.forbidden(user, attributes)
     }
     guard exchange.info.verb == .post else { throw .methodNotAllowed }
-    // The view then holds all that the writer had seen.
+    // A fresh view contains everything that the writer had seen.
     guard exchange.isFresh else { return .refresh }
     let step: DelegatedStep.Received
     do {
@@ -34,7 +34,7 @@ enum DelegatedAdmission {
     } catch {
       throw APIStatus(error)
     }
-    guard let intents = step.intents else { return answer(nil) }
+    guard let intents = step.intents else { return respond(nil) }
     let isScheduler = user.name == scheduler && !user.isMaster
     guard !isScheduler || intents.allSatisfy({ schedulersKinds.contains($0.objectKind) }) else {
       throw Authorization.forbidden(
@@ -44,23 +44,23 @@ enum DelegatedAdmission {
     var fixed = exchange.admissionContext(
       as: isScheduler || writer == "keelson" ? user : UserInfo(writer: writer), serving, &context)
     fixed.manager = step.manager
-    defer { exchange.take(fixed.admission.notes) }
+    defer { exchange.record(fixed.admission.notes) }
     do {
-      return answer(
+      return respond(
         try step.registry.transaction(for: Step(intents), in: serving.view, context: &fixed))
     } catch {
       return try exchange.verdict(after: error, serving, random: &context.random)
     }
   }
 
-  private static func answer(_ transaction: ObjectTransaction?) -> Verdict {
+  private static func respond(_ transaction: ObjectTransaction?) -> HandlerAction {
     let body = DelegatedStep.Outcome.body(of: transaction)
     return .respond(APIResponse(.ok, ["content-type": "application/json"], body: body))
   }
 }
 
 extension UserInfo {
-  /// A reconciler is the same user here as where it judges policies in place.
+  /// Creates the same user that the reconciler has when it evaluates policies locally.
   fileprivate init(writer: String) {
     let json = ObjectRegistry.user(of: writer)
     self.init(

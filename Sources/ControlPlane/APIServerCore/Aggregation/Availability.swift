@@ -4,8 +4,8 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The availability of an extension API is the condition `Available` of its APIService. Its reasons
-/// and messages are kube-apiserver's.
+/// The `Available` condition of an extension API's APIService. The reasons and messages match
+/// kube-apiserver's.
 struct Availability: Error, Equatable, Sendable {
   let isAvailable: Bool
   let reason: String
@@ -22,30 +22,33 @@ struct Availability: Error, Equatable, Sendable {
 }
 
 extension Availability {
-  /// Says why a Service has no endpoint.
+  /// Creates the condition that explains why a Service has no endpoint.
   init(unreachable reference: ServiceReference, in view: ClusterView) {
     let (namespace, name) = (reference.namespace, reference.name)
-    let what = "service/\(name) in \(GoText.quoted(namespace))"
+    let serviceName = "service/\(name) in \(GoText.quoted(namespace))"
     guard let service = view[ObjectKey(.service, namespace: namespace, name: name)] else {
-      self = .failed("ServiceNotFound", "\(what) is not present")
+      self = .failed("ServiceNotFound", "\(serviceName) is not present")
       return
     }
     let ports = service.json["spec"]?["ports"]?.array ?? []
     guard let port = ports.first(where: { $0["port"]?.int64 == Int64(reference.port) }) else {
-      self = .failed("ServicePortError", "\(what) is not listening on port \(reference.port)")
+      self = .failed(
+        "ServicePortError", "\(serviceName) is not listening on port \(reference.port)")
       return
     }
     let portName = GoText.quoted(port["name"]?.string ?? "")
     self =
       view[ObjectKey(.endpoints, namespace: namespace, name: name)] == nil
-      ? .failed("EndpointsNotFound", "cannot find endpoints for \(what)")
+      ? .failed("EndpointsNotFound", "cannot find endpoints for \(serviceName)")
       : .failed(
-        "MissingEndpoints", "endpoints for \(what) have no addresses with port name \(portName)")
+        "MissingEndpoints",
+        "endpoints for \(serviceName) have no addresses with port name \(portName)")
   }
 
-  /// Returns the request that writes this condition, or nil if the APIService has it already. Of
-  /// the API servers that find the same, the first one writes it and the others get a conflict.
-  func request(toTell object: StoredObject, at now: WallTime) -> APIRequest? {
+  /// Returns the request that writes this condition, or nil if the APIService already has it. If
+  /// several API servers get the same result, the first one writes it and the others get a
+  /// conflict.
+  func request(toUpdate object: StoredObject, at now: WallTime) -> APIRequest? {
     let conditions = object.json["status"]?["conditions"]?.array ?? []
     let old = conditions.first { $0["type"] == "Available" }
     let status: JSONValue = isAvailable ? "True" : "False"

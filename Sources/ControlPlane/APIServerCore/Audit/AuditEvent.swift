@@ -4,24 +4,25 @@ import JSON
 import Objects
 import Registry
 
-/// An audit event tells of one request at one of its stages (audit.k8s.io/v1 Event).
+/// The audit record of one request at one stage (audit.k8s.io/v1 Event).
 ///
-/// It holds the bodies as they travelled. Only `line` reads them, and any thread may call it.
+/// It holds the bodies in wire format. Only `line` decodes them, and any thread may call it.
 public struct AuditEvent: Sendable {
   let auditID: String
   var request: APIRequest
   let received: WallTime
-  var terms = AuditPolicy.Terms()
+  var settings = AuditPolicy.Settings()
   var stage = AuditPolicy.Stage.requestReceived
   var time: WallTime
   /// The user is empty for a request that was not authenticated.
   var user = UserInfo(name: "")
   var impersonated: UserInfo?
   var annotations: [String: String] = [:]
-  /// The answer is nil until it has begun. Its body is kept only where the event shows some of it.
+  /// Nil until the response has started. The body is retained only if the event includes part of
+  /// it.
   var response: APIResponse?
 
-  /// Longer values of these fields of a client's are cut, so that it cannot fill the disk by them.
+  /// Limits on client-supplied headers, so that a client cannot fill the disk with them.
   private static let agentBytesMax = 1024
   private static let sourceCountMax = 16
 
@@ -32,7 +33,7 @@ public struct AuditEvent: Sendable {
     self.time = time
   }
 
-  /// The event holds about this many bytes of memory.
+  /// The approximate memory size of the event.
   public var byteCount: Int {
     1024 + request.target.utf8.count + request.fields.listBytes + request.body.count
       + (response?.body.count ?? 0)
@@ -43,7 +44,7 @@ public struct AuditEvent: Sendable {
     var event = JSONObject()
     event["kind"] = "Event"
     event["apiVersion"] = "audit.k8s.io/v1"
-    event["level"] = .string(terms.level.rawValue)
+    event["level"] = .string(settings.level.rawValue)
     event["auditID"] = .string(auditID)
     event["stage"] = .string(stage.rawValue)
     event["requestURI"] = .string(request.target)
@@ -54,13 +55,16 @@ public struct AuditEvent: Sendable {
     event["userAgent"] = request.fields["user-agent"].map {
       .string($0.prefix(Self.agentBytesMax).text)
     }
-    let asked = stage == .requestReceived ? nil : Self.document(request.body, request.fields)
-    let answered = response.flatMap { Self.document($0.body, $0.fields) }
-    event["objectRef"] = reference(asked)
-    if stage != .requestReceived { event["responseStatus"] = status(answered) }
-    if request.info?.resource != nil, terms.level != .metadata {
-      event["requestObject"] = asked.map(shown)
-      if terms.level == .requestResponse { event["responseObject"] = answered.map(shown) }
+    let requestObject =
+      stage == .requestReceived ? nil : Self.document(request.body, request.fields)
+    let responseObject = response.flatMap { Self.document($0.body, $0.fields) }
+    event["objectRef"] = reference(requestObject)
+    if stage != .requestReceived { event["responseStatus"] = status(responseObject) }
+    if request.info?.resource != nil, settings.level != .metadata {
+      event["requestObject"] = requestObject.map(loggedObject)
+      if settings.level == .requestResponse {
+        event["responseObject"] = responseObject.map(loggedObject)
+      }
     }
     event["requestReceivedTimestamp"] = .string(received.rfc3339Micro)
     event["stageTimestamp"] = .string(time.rfc3339Micro)
@@ -71,17 +75,17 @@ public struct AuditEvent: Sendable {
     return Bytes(JSONValue.object(event).text() + "\n")
   }
 
-  /// The client may have made up all of these addresses but the last.
+  /// The source IPs. The client can forge all but the last.
   private var sources: [String] {
-    let told = request.fields.list("x-forwarded-for") + request.fields.list("x-real-ip")
-    let addresses = told.prefix(Self.sourceCountMax).filter { text in
+    let forwarded = request.fields.list("x-forwarded-for") + request.fields.list("x-real-ip")
+    let addresses = forwarded.prefix(Self.sourceCountMax).filter { text in
       IPv4Address(text) != nil
         || (text.contains(":") && text.allSatisfy { $0.isHexDigit || $0 == ":" })
     }
     return addresses.last == request.address ? addresses : addresses + [request.address]
   }
 
-  /// The name of what is created stands in the body only.
+  /// Returns the object reference. For a create request, the name is only in the body.
   private func reference(_ body: JSONValue?) -> JSONValue? {
     guard case .resource(let resource) = request.auditedAttributes.target else { return nil }
     let name = resource.name.isEmpty ? body?["metadata"]?["name"]?.string ?? "" : resource.name
@@ -104,21 +108,25 @@ public struct AuditEvent: Sendable {
     return .object(status)
   }
 
-  private func shown(_ value: JSONValue) -> JSONValue {
-    guard terms.omitsManagedFields, var object = Self.unmanaged(value).object else { return value }
-    if let items = object["items"]?.array { object["items"] = .array(items.map(Self.unmanaged)) }
+  private func loggedObject(_ value: JSONValue) -> JSONValue {
+    guard settings.omitsManagedFields, var object = Self.withoutManagedFields(value).object else {
+      return value
+    }
+    if let items = object["items"]?.array {
+      object["items"] = .array(items.map(Self.withoutManagedFields))
+    }
     if let rows = object["rows"]?.array {
       object["rows"] = .array(
         rows.map { row in
           guard var members = row.object else { return row }
-          members["object"] = members["object"].map(Self.unmanaged)
+          members["object"] = members["object"].map(Self.withoutManagedFields)
           return .object(members)
         })
     }
     return .object(object)
   }
 
-  private static func unmanaged(_ value: JSONValue) -> JSONValue {
+  private static func withoutManagedFields(_ value: JSONValue) -> JSONValue {
     guard var object = value.object, value["metadata"]?["managedFields"] != nil else {
       return value
     }
@@ -126,7 +134,7 @@ public struct AuditEvent: Sendable {
     return .object(object)
   }
 
-  /// Returns nil for a body that is no object or patch in any of the API's forms.
+  /// Returns nil if the body is not an object or patch in a supported format.
   private static func document(_ body: Bytes, _ fields: HeaderFields) -> JSONValue? {
     guard !body.isEmpty else { return nil }
     do {
@@ -142,7 +150,7 @@ public struct AuditEvent: Sendable {
 }
 
 extension APIRequest {
-  /// A request that cannot be read is logged too, as one for a path.
+  /// The attributes to audit. A request that cannot be parsed is logged as a non-resource request.
   var auditedAttributes: AccessAttributes {
     info.map(Authorization.attributes)
       ?? AccessAttributes(verb: method.lowercased(), .path(target))

@@ -3,19 +3,19 @@ import HTTP
 import Objects
 import Registry
 
-/// Who speaks for somebody else (`kubectl --as`): RBAC's verb `impersonate` decides, for the user
-/// and for each group, the uid and each extra value by itself.
+/// Implements impersonation (`kubectl --as`). The RBAC verb `impersonate` is checked separately for
+/// the user, each group, the UID and each extra value.
 enum Impersonation {
   private static let prefix: Bytes = "impersonate-"
   private static let userField: Bytes = "impersonate-user"
   private static let groupField: Bytes = "impersonate-group"
   private static let uidField: Bytes = "impersonate-uid"
   private static let extraPrefix: Bytes = "impersonate-extra-"
-  private static let ownGroup = "authentication.k8s.io"
+  private static let authenticationGroup = "authentication.k8s.io"
 
-  /// Whom the request speaks for: `requester` where it names nobody.
+  /// Returns the impersonated user, or `requester` if the request impersonates nobody.
   static func user(
-    asked request: APIRequest, by requester: UserInfo, _ serving: Serving
+    requestedIn request: APIRequest, by requester: UserInfo, _ serving: ServerContext
   ) throws(APIStatus) -> UserInfo {
     let fields = request.fields
     guard fields.hasName(startingWith: prefix) else { return requester }
@@ -28,7 +28,7 @@ enum Impersonation {
       let target = GoText.quoted(request.target)
       throw .text(
         500,
-        "Internal Server Error: \(target): requested \(wanted(groups, uid, extra)) "
+        "Internal Server Error: \(target): requested \(formatReferences(groups, uid, extra)) "
           + "without impersonating a user")
     }
     var user = UserInfo(name: name, uid: uid, groups: groups, extra: extra)
@@ -42,25 +42,27 @@ enum Impersonation {
     }
     for group in groups { try check(.init(plural: "groups", name: group), requester, serving) }
     if !uid.isEmpty {
-      try check(.init(group: ownGroup, plural: "uids", name: uid), requester, serving)
+      try check(.init(group: authenticationGroup, plural: "uids", name: uid), requester, serving)
     }
     for entry in extra {
       for value in entry.values {
         let resource = AccessAttributes.Resource(
-          group: ownGroup, plural: "userextras", subresource: entry.name, name: value)
+          group: authenticationGroup, plural: "userextras", subresource: entry.name, name: value)
         try check(resource, requester, serving)
       }
     }
     let isAnonymous = name == UserInfo.anonymous.name
-    let own = isAnonymous ? UserInfo.unauthenticated : UserInfo.authenticated
-    if !user.groups.contains(UserInfo.authenticated), !user.groups.contains(own) {
-      if isAnonymous || !user.groups.contains(UserInfo.unauthenticated) { user.groups.append(own) }
+    let impliedGroup = isAnonymous ? UserInfo.unauthenticated : UserInfo.authenticated
+    if !user.groups.contains(UserInfo.authenticated), !user.groups.contains(impliedGroup) {
+      if isAnonymous || !user.groups.contains(UserInfo.unauthenticated) {
+        user.groups.append(impliedGroup)
+      }
     }
     return user
   }
 
   private static func check(
-    _ resource: AccessAttributes.Resource, _ requester: UserInfo, _ serving: Serving
+    _ resource: AccessAttributes.Resource, _ requester: UserInfo, _ serving: ServerContext
   ) throws(APIStatus) {
     let attributes = AccessAttributes(verb: "impersonate", .resource(resource))
     guard serving.access.reason(requester, may: attributes) != nil else {
@@ -68,7 +70,8 @@ enum Impersonation {
     }
   }
 
-  /// By name: the same entry may come in several fields, percent-encoded and in any case.
+  /// Groups the extra values by name. One name may appear in several headers, percent-encoded and
+  /// in any case.
   private static func extra(_ fields: HeaderFields) -> [UserInfo.Extra] {
     var values: [String: [String]] = [:]
     for field in fields where field.name.hasPrefix(extraPrefix) {
@@ -79,16 +82,16 @@ enum Impersonation {
     return values.keys.sorted().map { UserInfo.Extra(name: $0, values: values[$0] ?? []) }
   }
 
-  /// Go's `%v` of the core/v1 ObjectReferences that would have been asked about: kind, namespace,
-  /// name, uid, version, resource version and field path.
-  private static func wanted(
+  /// Formats the requested identities like Go's `%v` of core/v1 ObjectReferences: kind, namespace,
+  /// name, UID, version, resource version and field path.
+  private static func formatReferences(
     _ groups: [String], _ uid: String, _ extra: [UserInfo.Extra]
   ) -> String {
     var texts = groups.map { "{Group  \($0)    }" }
     for entry in extra {
-      texts += entry.values.map { "{UserExtra  \($0)  \(ownGroup)/v1  \(entry.name)}" }
+      texts += entry.values.map { "{UserExtra  \($0)  \(authenticationGroup)/v1  \(entry.name)}" }
     }
-    if !uid.isEmpty { texts.append("{UID  \(uid)  \(ownGroup)/v1  }") }
+    if !uid.isEmpty { texts.append("{UID  \(uid)  \(authenticationGroup)/v1  }") }
     return "[\(texts.joined(separator: " "))]"
   }
 }

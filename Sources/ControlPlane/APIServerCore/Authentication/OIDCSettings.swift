@@ -1,28 +1,30 @@
 public import Base
 import JSON
 
-/// These settings say which ID tokens of an OpenID Connect issuer are believed, and whom they speak
-/// for. They are kube-apiserver's `--oidc-*` flags.
+/// Specifies which ID tokens of an OpenID Connect issuer are accepted, and how they map to users.
+/// These are kube-apiserver's `--oidc-*` flags.
 public struct OIDCSettings: Equatable, Sendable {
-  /// This is the issuer's URL, exactly as its tokens have it in `iss`.
+  /// The issuer's URL, exactly as it appears in the `iss` claim.
   public var issuer: String
-  /// A token must have this audience.
+  /// The audience that a token must have.
   public var clientID: String
-  /// These authorities vouch for the issuer's servers, in PEM. If it is empty, the system's do.
-  public var authorities = Bytes()
-  /// The keys are read from this JWK Set (RFC 7517). Without it, the issuer is asked for them.
+  /// The PEM CA bundle for the issuer's servers. If it is empty, the system roots are used.
+  public var caBundle = Bytes()
+  /// A JWK Set file (RFC 7517) with the keys. If it is nil, the keys are fetched from the issuer.
   public var keyFile: String?
   public var algorithms = ["RS256"]
   public var usernameClaim = "sub"
-  /// Without a prefix, any name but an email address gets the issuer and `#`. `-` gives none.
+  /// If it is empty, names other than email addresses are prefixed with the issuer and `#`. `-`
+  /// disables the prefix.
   public var usernamePrefix = ""
-  /// Without such a claim, a user has no groups of the issuer's.
+  /// The claim that holds the groups. If it is empty, users get no groups from the issuer.
   public var groupsClaim = ""
   public var groupsPrefix = ""
-  /// A token must have each of these claims, with this text.
+  /// The claims that a token must have, with these values.
   public var requiredClaims: [String: String] = [:]
 
-  /// A token counts this many seconds before its `nbf`, since the issuer's clock may be ahead.
+  /// A token is accepted this many seconds before its `nbf`, because the issuer's clock may be
+  /// ahead.
   private static let leewaySeconds = 60.0
 
   public init(issuer: String, clientID: String) {
@@ -30,45 +32,46 @@ public struct OIDCSettings: Equatable, Sendable {
     self.clientID = clientID
   }
 
-  struct Refusal: Error, Hashable {
+  struct InvalidTokenError: Error, Hashable {
     let reason: String
 
     init(_ reason: String) { self.reason = "oidc: " + reason }
   }
 
   /// Validates the claims of a token with a valid signature (OpenID Connect Core 1.0 §3.1.3.7).
-  func user(of claims: JSONValue, now: WallTime) throws(Refusal) -> UserInfo {
+  func user(of claims: JSONValue, now: WallTime) throws(InvalidTokenError) -> UserInfo {
     guard claims["iss"] == .string(issuer) else {
-      throw Refusal("the token's issuer (iss claim) does not match --oidc-issuer-url")
+      throw InvalidTokenError("the token's issuer (iss claim) does not match --oidc-issuer-url")
     }
     guard Self.texts(claims["aud"])?.contains(exactly: clientID) == true else {
-      throw Refusal("expected audience \(GoText.quoted(clientID))")
+      throw InvalidTokenError("expected audience \(GoText.quoted(clientID))")
     }
     let seconds = Double(now.milliseconds) / 1000
     guard let expiry = Self.seconds(claims["exp"]), seconds < expiry else {
-      throw Refusal("token is expired")
+      throw InvalidTokenError("token is expired")
     }
     if let start = Self.seconds(claims["nbf"]), seconds + Self.leewaySeconds < start {
-      throw Refusal("token is not valid yet")
+      throw InvalidTokenError("token is not valid yet")
     }
-    for (name, wanted) in requiredClaims.sorted(by: <) where claims[name] != .string(wanted) {
-      throw Refusal("required claim \(name) is missing or does not match --oidc-required-claim")
+    for (name, expected) in requiredClaims.sorted(by: <) where claims[name] != .string(expected) {
+      throw InvalidTokenError(
+        "required claim \(name) is missing or does not match --oidc-required-claim")
     }
     guard let name = claims[usernameClaim]?.string, !name.isEmpty else {
-      throw Refusal(
+      throw InvalidTokenError(
         "the token's username claim \(GoText.quoted(usernameClaim)) is missing, empty or not "
           + "a string")
     }
     if usernameClaim == "email", let verified = claims["email_verified"], verified != true {
-      throw Refusal("email not verified")
+      throw InvalidTokenError("email not verified")
     }
     guard let groups = Self.texts(groupsClaim.isEmpty ? nil : claims[groupsClaim]) else {
-      throw Refusal(
+      throw InvalidTokenError(
         "the token's groups claim \(GoText.quoted(groupsClaim)) must be a string or a list of "
           + "strings")
     }
-    let own = groups.map { groupsPrefix + $0 }.filter { $0 != UserInfo.authenticated }
-    var user = UserInfo(name: namePrefix + name, groups: own + [UserInfo.authenticated])
+    let prefixedGroups = groups.map { groupsPrefix + $0 }.filter { $0 != UserInfo.authenticated }
+    var user = UserInfo(name: namePrefix + name, groups: prefixedGroups + [UserInfo.authenticated])
     if let id = claims["jti"]?.string, !id.isEmpty {
       user.extra = [
         .init(name: "authentication.kubernetes.io/credential-id", values: ["JTI=\(id)"])

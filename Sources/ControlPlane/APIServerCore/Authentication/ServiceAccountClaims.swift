@@ -2,22 +2,22 @@ import Base
 import JSON
 import Objects
 
-/// What a service account's token says (RFC 7519; Kubernetes' private claims under
-/// `kubernetes.io`).
+/// The claims of a service account token (RFC 7519), with Kubernetes' private claims under
+/// `kubernetes.io`.
 struct ServiceAccountClaims: Equatable, Sendable {
   var issuer: String
   var audiences: [String]
-  /// Seconds since 1970, as all times of a token.
+  /// Seconds since 1970, like all times in a token.
   var expires: Int64
   var notBefore: Int64
   var issuedAt: Int64
-  /// Names the token; empty for none.
+  /// The token's ID (`jti`), or empty if it has none.
   var id: String
   var namespace: String
   var account: Reference
-  /// The token ends with this object.
+  /// The object whose deletion invalidates the token.
   var bound: Bound?
-  /// The node of the pod that it is bound to, for who reads the token.
+  /// The node of the bound pod, as information for the token's recipient.
   var node: Reference?
 
   struct Reference: Equatable, Sendable {
@@ -33,13 +33,13 @@ struct ServiceAccountClaims: Equatable, Sendable {
 
   var subject: String { UserInfo.serviceAccountName(namespace, account.name) }
 
-  /// Nil for claims that are not of a service account's token.
+  /// Fails if the claims are not those of a service account token.
   init?(_ bytes: Bytes) {
     guard let json = try? JSONValue(parsing: bytes) else { return nil }
     guard let issuer = json["iss"]?.string, let subject = json["sub"]?.string,
-      let expires = json["exp"]?.int64, let own = json["kubernetes.io"],
-      let namespace = own["namespace"]?.string, !namespace.isEmpty,
-      let account = Reference(own["serviceaccount"]), !account.uid.isEmpty
+      let expires = json["exp"]?.int64, let privateClaims = json["kubernetes.io"],
+      let namespace = privateClaims["namespace"]?.string, !namespace.isEmpty,
+      let account = Reference(privateClaims["serviceaccount"]), !account.uid.isEmpty
     else { return nil }
     self.issuer = issuer
     audiences = json["aud"]?.string.map { [$0] } ?? (json["aud"]?.array ?? []).compactMap(\.string)
@@ -49,12 +49,12 @@ struct ServiceAccountClaims: Equatable, Sendable {
     id = json["jti"]?.string ?? ""
     self.namespace = namespace
     self.account = account
-    if let pod = Reference(own["pod"]) {
+    if let pod = Reference(privateClaims["pod"]) {
       bound = .pod(pod)
-      node = Reference(own["node"])
-    } else if let secret = Reference(own["secret"]) {
+      node = Reference(privateClaims["node"])
+    } else if let secret = Reference(privateClaims["secret"]) {
       bound = .secret(secret)
-    } else if let node = Reference(own["node"]) {
+    } else if let node = Reference(privateClaims["node"]) {
       bound = .node(node)
     }
     guard subject == self.subject else { return nil }
@@ -74,20 +74,21 @@ struct ServiceAccountClaims: Equatable, Sendable {
     self.account = account
   }
 
-  /// As a token carries them.
+  /// The claims as the JSON payload of a token.
   var bytes: Bytes {
-    var own: [JSONObject.Member] = [.init(name: "namespace", value: .string(namespace))]
-    if let node { own.append(.init(name: "node", value: node.json)) }
+    var privateClaims: [JSONObject.Member] = [.init(name: "namespace", value: .string(namespace))]
+    if let node { privateClaims.append(.init(name: "node", value: node.json)) }
     switch bound {
-    case .pod(let pod): own.append(.init(name: "pod", value: pod.json))
-    case .secret(let secret): own.append(.init(name: "secret", value: secret.json))
-    case .node(let node): own.append(.init(name: "node", value: node.json))
+    case .pod(let pod): privateClaims.append(.init(name: "pod", value: pod.json))
+    case .secret(let secret): privateClaims.append(.init(name: "secret", value: secret.json))
+    case .node(let node): privateClaims.append(.init(name: "node", value: node.json))
     case nil: break
     }
-    own.append(.init(name: "serviceaccount", value: account.json))
+    privateClaims.append(.init(name: "serviceaccount", value: account.json))
     let json: JSONValue = [
       "aud": .strings(audiences), "exp": .number(expires), "iat": .number(issuedAt),
-      "iss": .string(issuer), "jti": .string(id), "kubernetes.io": .object(JSONObject(own)),
+      "iss": .string(issuer), "jti": .string(id),
+      "kubernetes.io": .object(JSONObject(privateClaims)),
       "nbf": .number(notBefore), "sub": .string(subject),
     ]
     return Bytes(json.text())
@@ -95,7 +96,7 @@ struct ServiceAccountClaims: Equatable, Sendable {
 }
 
 extension ServiceAccountClaims.Reference {
-  /// Nil where there is none, or one without a name.
+  /// Fails if the reference is missing or has no name.
   init?(_ json: JSONValue?) {
     guard let name = json?["name"]?.string, !name.isEmpty else { return nil }
     self.init(name: name, uid: json?["uid"]?.string ?? "")

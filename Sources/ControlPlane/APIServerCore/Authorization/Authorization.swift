@@ -2,15 +2,15 @@ import Base
 import Objects
 import Registry
 
-/// Whether the user may do it: by RBAC, or because the user is a node.
+/// Authorizes a request with RBAC or, for a node, with the node authorizer.
 enum Authorization {
-  /// Probes come before there is anything to decide by, and tell no secrets.
+  /// Health probes arrive before any RBAC rules are loaded, and reveal no secrets.
   private static let openPaths: Set = ["/healthz", "/livez", "/readyz"]
 
   /// Marks the exchange as authorized, or throws 403.
   static func verdict(
-    _ exchange: inout Exchange, _ serving: Serving
-  ) throws(APIStatus) -> Verdict? {
+    _ exchange: inout Exchange, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction? {
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
     if user.isMaster || openPaths.contains(exchange.info.target.path) {
       exchange.isAuthorized = true
@@ -23,33 +23,36 @@ enum Authorization {
     return nil
   }
 
-  /// Throws 403. `selector`: a list's or a watch's for fields.
+  /// Throws 403 unless the action is allowed. `selector` is the field selector of a list or watch.
   static func check(
-    _ user: UserInfo, may attributes: AccessAttributes, _ serving: Serving,
+    _ user: UserInfo, may attributes: AccessAttributes, _ serving: ServerContext,
     selector: String? = nil
   ) throws(APIStatus) {
     if serving.access.reason(user, may: attributes) != nil { return }
     guard let node = user.node else { throw forbidden(user, attributes) }
     let authorizer = NodeAuthorizer(node: node, view: serving.view)
-    if let reason = authorizer.refusal(of: attributes, selector: selector) {
+    if let reason = authorizer.denialReason(of: attributes, selector: selector) {
       throw forbidden(user, attributes, reason)
     }
   }
 
-  /// What a request is, for who decides about it.
+  /// Returns the attributes of a request for authorization.
   static func attributes(of info: RequestInfo) -> AccessAttributes {
-    guard let asked = info.resource else {
+    guard let requested = info.resource else {
       return AccessAttributes(verb: info.verb.rawValue, .path(info.target.path))
     }
-    if GonePodSearch.serves(asked) {
-      return GonePodSearch.right(in: asked.namespace, name: asked.name)
+    if DeletedPodSearch.serves(requested) {
+      return DeletedPodSearch.requiredPermission(in: requested.namespace, name: requested.name)
     }
     var resource = AccessAttributes.Resource(
-      group: asked.group, plural: asked.plural, subresource: asked.subresource,
-      namespace: asked.namespace, name: asked.name)
-    // Who may read a namespace's content by its name may be told in the namespace itself.
-    if asked.plural == "namespaces", asked.group.isEmpty { resource.namespace = asked.name }
-    if asked.name.isEmpty, [.list, .watch, .deletecollection].contains(info.verb),
+      group: requested.group, plural: requested.plural, subresource: requested.subresource,
+      namespace: requested.namespace, name: requested.name)
+    // A Namespace object counts as inside itself, so a RoleBinding in the namespace can grant
+    // access to it.
+    if requested.plural == "namespaces", requested.group.isEmpty {
+      resource.namespace = requested.name
+    }
+    if requested.name.isEmpty, [.list, .watch, .deletecollection].contains(info.verb),
       let selector = info.target["fieldSelector"]
     {
       resource.name = name(in: selector)
@@ -57,7 +60,8 @@ enum Authorization {
     return AccessAttributes(verb: info.verb.rawValue, .resource(resource))
   }
 
-  /// The one name that a list is of, so that a rule which names it allows the list.
+  /// Returns the single name that a field selector requires, so that a rule for that name allows
+  /// the list.
   private static func name(in selector: String) -> String {
     for term in selector.split(byte: ",") {
       let sides = term.split(byte: "=", omittingEmptySubsequences: true)
@@ -66,28 +70,29 @@ enum Authorization {
     return ""
   }
 
-  /// 403, as kube-apiserver words it.
+  /// Returns a 403 with kube-apiserver's message.
   static func forbidden(
     _ user: UserInfo, _ attributes: AccessAttributes, _ reason: String = ""
   ) -> APIStatus {
-    let why = reason.isEmpty ? "" : ": \(reason)"
-    let who = "User \(GoText.quoted(user.name)) cannot \(attributes.verb)"
+    let suffix = reason.isEmpty ? "" : ": \(reason)"
+    let denial = "User \(GoText.quoted(user.name)) cannot \(attributes.verb)"
     switch attributes.target {
     case .path(let path):
       return APIStatus(
-        403, "Forbidden", "forbidden: \(who) path \(GoText.quoted(path))\(why)",
+        403, "Forbidden", "forbidden: \(denial) path \(GoText.quoted(path))\(suffix)",
         APIStatus.Details())
     case .resource(let resource):
       let qualified =
         resource.group.isEmpty ? resource.plural : "\(resource.plural).\(resource.group)"
-      let what = resource.name.isEmpty ? qualified : "\(qualified) \(GoText.quoted(resource.name))"
-      let place =
+      let subject =
+        resource.name.isEmpty ? qualified : "\(qualified) \(GoText.quoted(resource.name))"
+      let scope =
         resource.namespace.isEmpty
         ? "at the cluster scope" : "in the namespace \(GoText.quoted(resource.namespace))"
       return APIStatus(
         403, "Forbidden",
-        "\(what) is forbidden: \(who) resource \(GoText.quoted(resource.qualifiedPlural)) "
-          + "in API group \(GoText.quoted(resource.group)) \(place)\(why)",
+        "\(subject) is forbidden: \(denial) resource \(GoText.quoted(resource.qualifiedPlural)) "
+          + "in API group \(GoText.quoted(resource.group)) \(scope)\(suffix)",
         APIStatus.Details(name: resource.name, group: resource.group, kind: resource.plural))
     }
   }

@@ -4,14 +4,14 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Nobody gives himself or others what he does not hold: what a user writes of roles and bindings
-/// is held against his own rules (apiserver registry/rbac).
+/// Prevents privilege escalation: a user may write only roles and bindings that grant permissions
+/// that the user already has (apiserver registry/rbac).
 enum Escalation {
   private static let group = "rbac.authorization.k8s.io"
 
   /// Throws 403 for a transaction that grants more than the user holds.
   static func check(
-    _ transaction: ObjectTransaction, by user: UserInfo, _ serving: Serving
+    _ transaction: ObjectTransaction, by user: UserInfo, _ serving: ServerContext
   ) throws(APIStatus) {
     guard !user.isMaster else { return }
     for write in transaction.writes {
@@ -24,18 +24,18 @@ enum Escalation {
     }
   }
 
-  /// Throws 403 for an object that grants more than the user holds, as it would be written.
+  /// Throws 403 if the object, as it would be written, grants more than the user holds.
   static func check(
-    _ object: JSONObject, _ key: ObjectKey, by user: UserInfo, _ serving: Serving
+    _ object: JSONObject, _ key: ObjectKey, by user: UserInfo, _ serving: ServerContext
   ) throws(APIStatus) {
     guard !user.isMaster else { return }
     let old = serving.view[key]?.json
     if let old, isSame(object, old) { return }
     let reason =
       switch key.kind {
-      case .role, .clusterRole: refusal(ofRole: object, replacing: old, key, user, serving.access)
+      case .role, .clusterRole: rejection(ofRole: object, replacing: old, key, user, serving.access)
       case .roleBinding, .clusterRoleBinding:
-        try refusal(ofBinding: object, key, user, serving.access)
+        try rejection(ofBinding: object, key, user, serving.access)
       case .namespace: rejection(ofNamespace: object, replacing: old, user, serving.access)
       default: nil as String?
       }
@@ -51,7 +51,7 @@ enum Escalation {
     }
   }
 
-  /// The garbage collector's fields are nobody's permissions.
+  /// Compares two objects, ignoring the garbage collector's fields, which grant no permissions.
   private static func isSame(_ object: JSONObject, _ old: JSONObject) -> Bool {
     var (left, right) = (object, old)
     for name in ["ownerReferences", "finalizers", "managedFields"] {
@@ -81,7 +81,7 @@ enum Escalation {
 
   // MARK: - Roles
 
-  private static func refusal(
+  private static func rejection(
     ofRole role: JSONObject, replacing old: JSONObject?, _ key: ObjectKey, _ user: UserInfo,
     _ access: AccessRules
   ) -> String? {
@@ -93,8 +93,8 @@ enum Escalation {
     }
     let held = access.rules(of: user, in: key.namespace)
     let missing = PolicyRule.missing(from: held, of: PolicyRule.rules(of: role))
-    guard missing.isEmpty else { return text(user, missing) }
-    // It can gather anything.
+    guard missing.isEmpty else { return errorMessage(user, missing) }
+    // An aggregated role can collect any permission.
     if isAggregated || wasAggregated,
       !PolicyRule.missing(from: held, of: PolicyRule.everything).isEmpty
     {
@@ -105,7 +105,7 @@ enum Escalation {
 
   // MARK: - Bindings
 
-  private static func refusal(
+  private static func rejection(
     ofBinding binding: JSONObject, _ key: ObjectKey, _ user: UserInfo, _ access: AccessRules
   ) throws(APIStatus) -> String? {
     guard let role = AccessRules.role(of: binding, in: key.namespace) else { return nil }
@@ -114,7 +114,7 @@ enum Escalation {
       throw APIStatus(.notFound(role.kind, name: role.name))
     }
     let missing = PolicyRule.missing(from: access.rules(of: user, in: key.namespace), of: granted)
-    return missing.isEmpty ? nil : text(user, missing)
+    return missing.isEmpty ? nil : errorMessage(user, missing)
   }
 
   private static func may(
@@ -126,8 +126,8 @@ enum Escalation {
     return access.reason(user, may: AccessAttributes(verb: verb, .resource(resource))) != nil
   }
 
-  /// The rules in the order of their texts.
-  private static func text(_ user: UserInfo, _ missing: [PolicyRule]) -> String {
+  /// Returns the error message, with the missing rules sorted by their text.
+  private static func errorMessage(_ user: UserInfo, _ missing: [PolicyRule]) -> String {
     let groups = user.groups.map(GoText.quoted).joined(separator: " ")
     let rules = Set(missing.map(\.text)).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
     return "user \(GoText.quoted(user.name)) (groups=[\(groups)]) is attempting to grant RBAC "

@@ -16,13 +16,13 @@ struct ServiceReference: Equatable, Sendable {
     port = Int(service["port"]?.int64 ?? 443)
   }
 
-  /// The server's certificate must bear this name, wherever it is reached.
+  /// The name that the server's certificate must contain, whichever address is used.
   var host: String { "\(name).\(namespace).svc" }
 
   /// Picks one of the Service's ready endpoints, or returns its external name.
   ///
-  /// Any endpoint counts, be it a pod or an address that was written by hand. The certificate
-  /// decides whether it is the right server, and only an administrator names its authority.
+  /// Any endpoint qualifies, whether it is a pod or a manually added address. The certificate
+  /// authenticates the server, and only an administrator can set its CA.
   func endpoint(
     in view: ClusterView, random: inout PRNG
   ) throws(UnreachableWebhook) -> (address: String, port: Int) {
@@ -32,14 +32,14 @@ struct ServiceReference: Equatable, Sendable {
     let spec = service.json["spec"]
     if spec?["type"] == "ExternalName" { return (spec?["externalName"]?.string ?? "", port) }
     guard
-      let offered = spec?["ports"]?.array?.first(where: {
+      let servicePort = spec?["ports"]?.array?.first(where: {
         $0["port"]?.int64 == Int64(port) && $0["protocol"]?.string ?? "TCP" == "TCP"
       })
     else {
       throw UnreachableWebhook(
         text: "no service port \(port) found for service \(GoText.quoted(name))")
     }
-    let portName = offered["name"]?.string ?? ""
+    let portName = servicePort["name"]?.string ?? ""
     var found = listedEndpoints(at: portName, in: view)
     if found.isEmpty { found = slicedEndpoints(at: portName, in: view) }
     guard !found.isEmpty else {

@@ -4,11 +4,11 @@ import HTTP
 import JSON
 import ReconcilerKit
 
-/// What is served under paths that name no resource: health, version, discovery, OpenAPI.
+/// Serves the non-resource paths: health, version, discovery and OpenAPI.
 enum Documents {
   static func verdict(
-    _ exchange: inout Exchange, _ serving: Serving
-  ) throws(APIStatus) -> Verdict {
+    _ exchange: inout Exchange, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
     guard exchange.info.verb == .get || exchange.info.verb == .head else { throw .pageNotFound }
     switch exchange.info.target.path {
     case "/":
@@ -22,12 +22,12 @@ enum Documents {
       if let response = try TokenIssuer.response(exchange, serving.settings) {
         return .respond(response)
       }
-      // A client that missed the custom kinds would take them for deleted.
+      // A client would treat missing custom kinds as deleted.
       let hasCustomKinds = ["apis", "openapi"].contains(exchange.info.target.parts.first)
       if hasCustomKinds, !serving.isReady { return .refresh }
       let types = serving.view.types
       guard
-        let response = Discovery.response(exchange, types) ?? OpenAPI.response(exchange, types)
+        let response = APIDiscovery.response(exchange, types) ?? OpenAPI.response(exchange, types)
           ?? OpenAPI2.response(exchange, types)
       else {
         throw .pageNotFound
@@ -36,8 +36,8 @@ enum Documents {
     }
   }
 
-  /// The Kubernetes API that is spoken; what Keelson's own version is, is build metadata to clients
-  /// (semver §10). Nothing of the build's host or time is told.
+  /// The Kubernetes API version, with Keelson's own version as build metadata (semver §10). It
+  /// reveals nothing about the build host or time.
   private static let version: JSONValue = [
     "major": "1", "minor": .string("\(KubernetesVersion.minor)"),
     "gitVersion": .string(KubernetesVersion.full),
@@ -51,14 +51,14 @@ enum Documents {
     private static let platform = "linux/amd64"
   #endif
 
-  /// meta/v1 RootPaths: where there is something to read.
-  private static func paths(_ serving: Serving) -> Bytes {
+  /// Returns the served paths as meta/v1 RootPaths.
+  private static func paths(_ serving: ServerContext) -> Bytes {
     var paths = [
       "/healthz", "/livez", "/metrics", "/openapi/v2", "/openapi/v3", "/readyz", "/version",
     ]
     paths += Health.checkPaths
     if serving.settings.tokenKeys != nil { paths += TokenIssuer.paths }
-    for version in Catalog.of(serving.view.types).groups.flatMap(\.versions) {
+    for version in DiscoveryCatalog.of(serving.view.types).groups.flatMap(\.versions) {
       paths += version.group.isEmpty ? ["/api"] : ["/apis", "/apis/\(version.group)"]
       paths.append(version.group.isEmpty ? "/api/\(version.name)" : "/apis/\(version.name)")
     }

@@ -4,65 +4,66 @@ import HTTP
 import Objects
 import ReconcilerKit
 
-/// `/livez`, `/readyz` and the older `/healthz`, and each check by itself: `/readyz/etcd`.
+/// Serves `/livez`, `/readyz`, the older `/healthz`, and individual checks such as `/readyz/etcd`.
 ///
-/// The sums are of `ping` (the process answers) and `informer-sync` (the view holds every object).
-/// Only `/healthz` includes the store: while that cannot write, reads that name any revision are
-/// still served, and a restart of the API server would fix nothing. What
-/// kube-apiserver makes in its hooks at the start, other components make here: such a check looks
-/// whether it is there.
+/// The endpoints combine `ping` (the process responds) and `informer-sync` (the view is complete).
+/// Only `/healthz` includes the store: while the store cannot write, reads at any revision are
+/// still served, and restarting the API server would not help. The objects of kube-apiserver's
+/// post-start hooks are created by other components here, so those checks test whether the objects
+/// exist.
 enum Health {
-  /// Nil for a path that is none of theirs.
-  static func verdict(_ exchange: inout Exchange, _ serving: Serving) -> Verdict? {
+  /// Returns nil if the path is not a health path.
+  static func verdict(_ exchange: inout Exchange, _ serving: ServerContext) -> HandlerAction? {
     let parts = exchange.info.target.parts
-    guard let sum = parts.first, var checks = checks(of: sum, isSynced: serving.isReady) else {
+    guard let endpoint = parts.first, var checks = checks(of: endpoint, isSynced: serving.isReady)
+    else {
       return nil
     }
     let name = parts.dropFirst().joined(separator: "/")
     if name.isEmpty {
-      if sum == "healthz" {
+      if endpoint == "healthz" {
         let isExcluded = exchange.info.target.values(of: "exclude").contains("etcd")
-        let verdict = isExcluded ? .respond(answer("etcd", nil)) : store("etcd", &exchange)
+        let verdict = isExcluded ? .respond(checkResponse("etcd", nil)) : store("etcd", &exchange)
         guard case .respond(let response) = verdict else { return verdict }
-        checks.append(Check(name: "etcd", isGood: response.status == .ok))
+        checks.append(Check(name: "etcd", isHealthy: response.status == .ok))
       }
-      return .respond(summary(of: checks, under: sum, exchange))
+      return .respond(summary(of: checks, under: endpoint, exchange))
     }
     if let check = checks.first(where: { $0.name == name }) {
-      return .respond(answer(name, check.isGood ? nil : "not finished"))
+      return .respond(checkResponse(name, check.isHealthy ? nil : "not finished"))
     }
-    if storeChecks(of: sum).contains(name) { return store(name, &exchange) }
-    guard let made = hooks[name] else { return nil }
-    guard serving.isReady, made.allSatisfy({ serving.view[$0] != nil }) else {
+    if storeChecks(of: endpoint).contains(name) { return store(name, &exchange) }
+    guard let requiredObjects = hooks[name] else { return nil }
+    guard serving.isReady, requiredObjects.allSatisfy({ serving.view[$0] != nil }) else {
       return exchange.isFresh || !serving.isReady
-        ? .respond(answer(name, "not finished")) : .refresh
+        ? .respond(checkResponse(name, "not finished")) : .refresh
     }
-    return .respond(answer(name, nil))
+    return .respond(checkResponse(name, nil))
   }
 
-  /// Each check by itself.
+  /// The paths of the individual checks.
   static var checkPaths: [String] {
-    ["healthz", "livez", "readyz"].flatMap { sum in
-      let names = (checks(of: sum, isSynced: true) ?? []).map(\.name)
-      return (names + storeChecks(of: sum) + hooks.keys).map { "/\(sum)/\($0)" }
+    ["healthz", "livez", "readyz"].flatMap { endpoint in
+      let names = (checks(of: endpoint, isSynced: true) ?? []).map(\.name)
+      return (names + storeChecks(of: endpoint) + hooks.keys).map { "/\(endpoint)/\($0)" }
     }
   }
 
-  private static func storeChecks(of sum: String) -> [String] {
-    sum == "readyz" ? ["etcd", "etcd-readiness"] : ["etcd"]
+  private static func storeChecks(of endpoint: String) -> [String] {
+    endpoint == "readyz" ? ["etcd", "etcd-readiness"] : ["etcd"]
   }
 
   private struct Check {
     let name: String
-    let isGood: Bool
+    let isHealthy: Bool
   }
 
-  /// Before its view is filled a server lives and is not ready.
+  /// Until its view is populated, a server is live but not ready.
   private static func checks(of name: String, isSynced: Bool) -> [Check]? {
-    let ping = Check(name: "ping", isGood: true)
+    let ping = Check(name: "ping", isHealthy: true)
     switch name {
     case "livez", "healthz": return [ping]
-    case "readyz": return [ping, Check(name: "informer-sync", isGood: isSynced)]
+    case "readyz": return [ping, Check(name: "informer-sync", isHealthy: isSynced)]
     default: return nil
     }
   }
@@ -85,33 +86,33 @@ enum Health {
     ],
   ]
 
-  /// Good where the store answers a read that a majority of its members has confirmed.
-  private static func store(_ name: String, _ exchange: inout Exchange) -> Verdict {
-    switch exchange.answer {
-    case .range: return .respond(answer(name, nil))
-    case .storeFailed(let reason): return .respond(answer(name, reason))
+  /// Passes if the store responds to a linearizable read.
+  private static func store(_ name: String, _ exchange: inout Exchange) -> HandlerAction {
+    switch exchange.lastResult {
+    case .range: return .respond(checkResponse(name, nil))
+    case .storeFailed(let reason): return .respond(checkResponse(name, reason))
     case .compacted, .shell, .committed, nil:
       exchange.probesStore = true
       return .read(APICore.probe)
     }
   }
 
-  // MARK: - Texts
+  // MARK: - Responses
 
-  /// As k8s.io/apiserver/pkg/server/healthz writes it: `ok` alone, each check where something is
-  /// wrong or `verbose` is asked for; `exclude` leaves checks out.
+  /// Formats the result like k8s.io/apiserver/pkg/server/healthz: only `ok`, or a line for each
+  /// check on failure or with `verbose`. `exclude` skips checks.
   private static func summary(
     of checks: [Check], under name: String, _ exchange: Exchange
   ) -> APIResponse {
     let excluded = exchange.info.target.values(of: "exclude")
     var lines = ""
-    var isGood = true
+    var isHealthy = true
     for check in checks {
       if excluded.contains(check.name) {
         lines += "[+]\(check.name) excluded: ok\n"
       } else {
         lines += report(check)
-        if !check.isGood { isGood = false }
+        if !check.isHealthy { isHealthy = false }
       }
     }
     let unknown = excluded.filter { name in !checks.contains { $0.name == name } }
@@ -120,7 +121,7 @@ enum Health {
       lines += "warn: some health checks cannot be excluded: no matches for \(names)\n"
     }
     var response: APIResponse
-    if isGood {
+    if isHealthy {
       let isVerbose = exchange.info.target["verbose"] != nil
       response = text(.ok, isVerbose ? "\(lines)\(name) check passed\n" : "ok")
     } else {
@@ -131,13 +132,13 @@ enum Health {
   }
 
   private static func report(_ check: Check) -> String {
-    check.isGood ? "[+]\(check.name) ok\n" : "[-]\(check.name) failed: reason withheld\n"
+    check.isHealthy ? "[+]\(check.name) ok\n" : "[-]\(check.name) failed: reason withheld\n"
   }
 
-  /// One check by itself; `trouble`: nil for a good one.
-  private static func answer(_ name: String, _ trouble: String?) -> APIResponse {
-    guard let trouble else { return text(.ok, "ok") }
-    return text(.internalServerError, "internal server error: \(name): \(trouble)\n")
+  /// Returns the response for one check. `failure` is nil if it passed.
+  private static func checkResponse(_ name: String, _ failure: String?) -> APIResponse {
+    guard let failure else { return text(.ok, "ok") }
+    return text(.internalServerError, "internal server error: \(name): \(failure)\n")
   }
 
   private static func text(_ status: StatusCode, _ text: String) -> APIResponse {

@@ -4,33 +4,33 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Flow control bounds the requests that the server works on, and shares them among flows by the
-/// cluster's FlowSchemas and PriorityLevelConfigurations.
+/// API Priority and Fairness: limits concurrent requests, and shares the capacity among flows
+/// according to the cluster's FlowSchemas and PriorityLevelConfigurations.
 ///
-///     admit --> seated --> (seat given back) --> finished
+///     admit --> seated --> (seat released) --> finished
 ///       |         ^
-///       +-----> queued --> refused
+///       +-----> queued --> rejected
 ///
-/// A seat is a claim on the server's own time. A request gives it back for good once it waits for
-/// somebody else: a webhook, an agent, changes to watch, or a client that does not read.
+/// A seat represents a share of the server's own time. A request releases it permanently once it
+/// waits for something else: a webhook, an agent, changes to watch, or a slow client.
 struct FlowControl: Sendable {
   private let seatCount: Int
   private let waitMax: Duration
-  /// The schemas are in the order in which they are tried, and the last matches everything.
+  /// The schemas in matching order. The last one matches everything.
   private var schemas: [FlowSchema] = []
   private var levels: [String: PriorityLevel] = [:]
-  /// The levels take turns at borrowed seats in this order.
+  /// The round-robin order in which the levels get borrowed seats.
   private var levelNames: [String] = []
   private var tickets: [RequestID: Ticket] = [:]
-  /// Requests are refused at these times, unless they have left their queues.
+  /// The times at which requests are rejected if they are still queued.
   private var deadlines = Deque<(id: RequestID, at: Instant)>()
   private var waitingCount = 0
-  private var figures = FlowMetrics()
+  private var metrics = FlowMetrics()
 
   enum Admission: Hashable, Sendable {
     case seated
     case queued
-    case refused
+    case rejected
   }
 
   private struct Ticket: Sendable {
@@ -49,37 +49,37 @@ struct FlowControl: Sendable {
     .tooManyRequests, ["content-type": "text/plain; charset=utf-8", "retry-after": "1"],
     body: "Too many requests, please try again later.\n")
 
-  /// The levels share `seats` among them, and a request waits for one no longer than `waitMax`.
+  /// The levels share `seats`, and a request waits at most `waitMax` for a seat.
   init(seats: Int, waitMax: Duration) {
     seatCount = seats
     self.waitMax = waitMax
     configure(schemas: [], levels: [])
   }
 
-  // MARK: - Following the view
+  // MARK: - View changes
 
-  private static let schemaKind = Kind.kept(plural: "flowschemas")
-  private static let levelKind = Kind.kept(plural: "prioritylevelconfigurations")
+  private static let schemaKind = Kind.stored(plural: "flowschemas")
+  private static let levelKind = Kind.stored(plural: "prioritylevelconfigurations")
 
-  mutating func take(_ changes: [ObjectChange], in view: ClusterView) {
+  mutating func apply(_ changes: [ObjectChange], in view: ClusterView) {
     guard let schemaKind = Self.schemaKind, let levelKind = Self.levelKind else {
       preconditionFailure("the kinds of flow control are kept")
     }
-    let isConcerned = changes.contains { change in
+    let isAffected = changes.contains { change in
       let kind = (change.new ?? change.old)?.objectKey?.kind
       return kind == schemaKind || kind == levelKind
     }
-    guard isConcerned else { return }
+    guard isAffected else { return }
     configure(schemas: view.objects(schemaKind), levels: view.objects(levelKind))
   }
 
   private mutating func configure(
-    schemas objects: ArraySlice<StoredObject>, levels given: ArraySlice<StoredObject>
+    schemas objects: ArraySlice<StoredObject>, levels levelObjects: ArraySlice<StoredObject>
   ) {
-    var terms = Self.standInLevels
+    var settings = Self.fallbackLevels
     var uids: [String: String] = [:]
-    for level in given {
-      terms[level.meta.name] = PriorityLevel.Terms(level.json["spec"])
+    for level in levelObjects {
+      settings[level.meta.name] = PriorityLevel.Settings(level.json["spec"])
       uids[level.meta.name] = level.meta.uid
     }
     schemas = objects.compactMap { object in
@@ -88,40 +88,39 @@ struct FlowControl: Sendable {
         FlowSchema(name: object.meta.name, spec: spec, uid: object.meta.uid, levelUID: $0)
       }
     }
-    if !schemas.contains(where: { $0.name == "exempt" }) { schemas += Self.standInSchemas }
+    if !schemas.contains(where: { $0.name == "exempt" }) { schemas += Self.fallbackSchemas }
     schemas.sort { ($0.precedence, $0.name) < ($1.precedence, $1.name) }
-    schemas.append(Self.lastSchema)
-    // A level that is gone keeps its seats until its requests have ended.
-    levels = levels.filter { terms[$0] != nil || $1.takenSeats > 0 || $1.hasWaiting }
-    let shares = max(1, terms.values.reduce(0) { $0 + $1.shares })
-    for (name, terms) in terms {
-      levels[name, default: PriorityLevel(terms)].terms = terms
-      levels[name]?.nominalSeats = (seatCount * terms.shares + shares - 1) / shares
+    schemas.append(Self.catchAllSchema)
+    // A deleted level keeps its seats until its requests have finished.
+    levels = levels.filter { settings[$0] != nil || $1.usedSeats > 0 || $1.hasWaiting }
+    let shares = max(1, settings.values.reduce(0) { $0 + $1.shares })
+    for (name, settings) in settings {
+      levels[name, default: PriorityLevel(settings)].settings = settings
+      levels[name]?.nominalSeats = (seatCount * settings.shares + shares - 1) / shares
     }
     levelNames = levels.keys.sorted()
-    figures.keep(only: schemas)
+    metrics.retain(only: schemas)
   }
 
-  /// These stand in while the cluster lacks its objects, so that nobody can lock administrators and
-  /// probes out by deleting them.
-  private static let standInLevels = [
-    "exempt": PriorityLevel.Terms(["type": "Exempt"]),
-    "catch-all": PriorityLevel.Terms([
+  /// Defaults for missing objects, so that deleting them cannot lock out administrators and probes.
+  private static let fallbackLevels = [
+    "exempt": PriorityLevel.Settings(["type": "Exempt"]),
+    "catch-all": PriorityLevel.Settings([
       "limited": ["nominalConcurrencyShares": 5, "limitResponse": ["type": "Queue"]]
     ]),
   ]
-  private static let standInSchemas = [
-    standIn("exempt", group: "system:masters", paths: ["*"], precedence: 1),
-    standIn("probes", group: "*", paths: ["/healthz", "/livez", "/readyz"], precedence: 2),
+  private static let fallbackSchemas = [
+    fallbackSchema("exempt", group: "system:masters", paths: ["*"], precedence: 1),
+    fallbackSchema("probes", group: "*", paths: ["/healthz", "/livez", "/readyz"], precedence: 2),
   ]
-  private static let lastSchema = FlowSchema(
+  private static let catchAllSchema = FlowSchema(
     name: "catch-all",
     spec: [
       "priorityLevelConfiguration": ["name": "catch-all"],
       "distinguisherMethod": ["type": "ByUser"],
     ])
 
-  private static func standIn(
+  private static func fallbackSchema(
     _ name: String, group: String, paths: [String], precedence: Int64
   ) -> FlowSchema {
     let everything: JSONValue = [
@@ -143,33 +142,33 @@ struct FlowControl: Sendable {
 
   // MARK: - Requests
 
-  /// A request that is queued comes out of `nextSeated` or `nextOverdue` later.
+  /// Classifies a request. A queued request is later returned by `nextSeated` or `nextOverdue`.
   mutating func admit(
     _ id: RequestID, of user: UserInfo, _ info: RequestInfo, now: Instant
   ) -> Admission {
-    let schema = schemas.first { $0.matches(user, info) } ?? Self.lastSchema
+    let schema = schemas.first { $0.matches(user, info) } ?? Self.catchAllSchema
     var ticket = Ticket(schema: schema, flow: schema.flow(of: user, info))
     defer { tickets[id] = ticket }
     if levels[schema.level]?.hasWaiting == false, hasSeat(schema.level) {
       seat(&ticket, after: .zero)
       return .seated
     }
-    guard levels[schema.level]?.terms.queueCount != 0 else {
-      figures[schema].refused[.concurrencyLimit, default: 0] += 1
-      return .refused
+    guard levels[schema.level]?.settings.queueCount != 0 else {
+      metrics[schema].rejected[.concurrencyLimit, default: 0] += 1
+      return .rejected
     }
     guard let queue = levels[schema.level]?.enqueue(id, of: ticket.flow) else {
-      figures[schema].refused[.queueFull, default: 0] += 1
-      return .refused
+      metrics[schema].rejected[.queueFull, default: 0] += 1
+      return .rejected
     }
     ticket.state = .queued(queue: queue, since: now)
-    figures[schema].waiting += 1
+    metrics[schema].waiting += 1
     waitingCount += 1
     deadlines.append((id, now + waitMax))
     return .queued
   }
 
-  /// Gives one queued request a seat, if there is one for it. Own seats go before borrowed ones.
+  /// Seats one queued request, if possible. A level's own seats are used before borrowed ones.
   mutating func nextSeated(now: Instant) -> RequestID? {
     guard waitingCount > 0 else { return nil }
     let waiting = levelNames.filter { levels[$0]?.hasWaiting == true }
@@ -180,14 +179,14 @@ struct FlowControl: Sendable {
       case .queued(_, let since) = ticket.state
     else { return nil }
     levelNames = levelNames.filter { $0 != name } + [name]
-    figures[ticket.schema].waiting -= 1
+    metrics[ticket.schema].waiting -= 1
     waitingCount -= 1
     seat(&ticket, after: now - since)
     tickets[id] = ticket
     return id
   }
 
-  /// Takes one request that has waited too long out of its queue.
+  /// Removes one request that has waited too long from its queue.
   mutating func nextOverdue(now: Instant) -> RequestID? {
     while let first = deadlines.first {
       guard case .queued? = tickets[first.id]?.state else {
@@ -203,14 +202,14 @@ struct FlowControl: Sendable {
 
   var nextDue: Instant? { deadlines.first?.at }
 
-  /// The request goes on without its seat, or leaves its queue for this reason.
-  mutating func release(_ id: RequestID, as reason: FlowMetrics.Refusal = .cancelled) {
+  /// Releases the request's seat, or removes it from its queue for `reason`.
+  mutating func release(_ id: RequestID, as reason: FlowMetrics.RejectionReason = .cancelled) {
     guard let ticket = tickets[id] else { return }
     tickets[id]?.state = .unseated
     vacate(id, ticket, reason)
   }
 
-  /// The request has ended. Returns the fields that tell its client how it was classified.
+  /// Ends a request. Returns the headers that report its classification to the client.
   @discardableResult
   mutating func finish(_ id: RequestID) -> HeaderFields? {
     guard let ticket = tickets.removeValue(forKey: id) else { return nil }
@@ -220,19 +219,19 @@ struct FlowControl: Sendable {
 
   func fields(of id: RequestID) -> HeaderFields? { tickets[id]?.schema.fields }
 
-  /// Says whose share of the server's time the request uses.
+  /// Returns the level and flow that the request's processing time is charged to.
   func claim(of id: RequestID) -> TimeSharing.Claim {
-    let ticket = tickets[id] ?? Ticket(schema: Self.lastSchema, flow: 0)
-    let terms = levels[ticket.schema.level]?.terms
+    let ticket = tickets[id] ?? Ticket(schema: Self.catchAllSchema, flow: 0)
+    let settings = levels[ticket.schema.level]?.settings
     return TimeSharing.Claim(
       level: ticket.schema.level,
-      weight: terms?.isExempt == true ? TimeSharing.exemptWeight : max(1, terms?.shares ?? 1),
+      weight: settings?.isExempt == true ? TimeSharing.exemptWeight : max(1, settings?.shares ?? 1),
       flow: ticket.flow)
   }
 
-  /// Returns the metrics of flow control in Prometheus' text format.
-  var page: String {
-    figures.page(seats: levels.map { ($0, $1.nominalSeats) }.sorted(by: <))
+  /// The flow control metrics in the Prometheus text format.
+  var metricsText: String {
+    metrics.render(seats: levels.map { ($0, $1.nominalSeats) }.sorted(by: <))
   }
 
   // MARK: - Seats
@@ -244,21 +243,23 @@ struct FlowControl: Sendable {
 
   private mutating func seat(_ ticket: inout Ticket, after wait: Duration) {
     ticket.state = .seated
-    levels[ticket.schema.level]?.takenSeats += 1
-    figures[ticket.schema].seat(after: wait)
+    levels[ticket.schema.level]?.usedSeats += 1
+    metrics[ticket.schema].seat(after: wait)
   }
 
-  private mutating func vacate(_ id: RequestID, _ ticket: Ticket, _ reason: FlowMetrics.Refusal) {
+  private mutating func vacate(
+    _ id: RequestID, _ ticket: Ticket, _ reason: FlowMetrics.RejectionReason
+  ) {
     switch ticket.state {
     case .unseated: break
     case .seated:
-      levels[ticket.schema.level]?.takenSeats -= 1
-      figures[ticket.schema].seated -= 1
+      levels[ticket.schema.level]?.usedSeats -= 1
+      metrics[ticket.schema].seated -= 1
     case .queued(let queue, _):
       levels[ticket.schema.level]?.remove(id, from: queue)
       waitingCount -= 1
-      figures[ticket.schema].waiting -= 1
-      figures[ticket.schema].refused[reason, default: 0] += 1
+      metrics[ticket.schema].waiting -= 1
+      metrics[ticket.schema].rejected[reason, default: 0] += 1
     }
   }
 }

@@ -3,14 +3,14 @@ import HTTP
 import JSON
 import Objects
 
-/// A flow schema says which requests belong to which priority level, and how they part into flows
+/// Assigns requests to a priority level and divides them into flows
 /// (flowcontrol.apiserver.k8s.io/v1 FlowSchema).
 final class FlowSchema: Sendable {
   let name: String
   let level: String
-  /// If several schemas match a request, the one with the lowest number gets it.
+  /// If several schemas match a request, the one with the lowest value applies.
   let precedence: Int64
-  /// The answers to the schema's requests have these fields.
+  /// The headers that are added to the responses of matching requests.
   let fields: HeaderFields
   private let distinguisher: String
   private let rules: [Rule]
@@ -19,7 +19,7 @@ final class FlowSchema: Sendable {
   private struct Rule: Sendable {
     var users: [String] = []
     var groups: [String] = []
-    /// The names of all service accounts of one namespace begin with one of these.
+    /// Prefixes that each match all service accounts of one namespace.
     var userPrefixes: [String] = []
     var resources: [ResourceRule] = []
     var paths: [(verbs: [String], paths: [String])] = []
@@ -33,7 +33,7 @@ final class FlowSchema: Sendable {
     let isClusterWide: Bool
   }
 
-  /// Reads the schema's spec. The uids are empty for what stands in for a missing object.
+  /// Parses the schema's spec. The UIDs are empty for a fallback schema.
   init(name: String, spec: JSONValue?, uid: String = "", levelUID: String = "") {
     self.name = name
     level = Self.level(in: spec)
@@ -83,10 +83,10 @@ final class FlowSchema: Sendable {
   // MARK: - Matching
 
   func matches(_ user: UserInfo, _ info: RequestInfo) -> Bool {
-    rules.contains { Self.names($0, user) && Self.covers($0, info) }
+    rules.contains { Self.matchesSubject($0, user) && Self.covers($0, info) }
   }
 
-  /// Requests of one flow get the same number, and those of two flows hardly ever.
+  /// Returns a hash that identifies the request's flow. Collisions between flows are rare.
   func flow(of user: UserInfo, _ info: RequestInfo) -> UInt64 {
     switch distinguisher {
     case "ByUser": seed | UInt64(CRC32C.checksum(Bytes(user.name)))
@@ -95,7 +95,7 @@ final class FlowSchema: Sendable {
     }
   }
 
-  private static func names(_ rule: Rule, _ user: UserInfo) -> Bool {
+  private static func matchesSubject(_ rule: Rule, _ user: UserInfo) -> Bool {
     rule.groups.contains { $0 == "*" || user.groups.contains(exactly: $0) }
       || has(rule.users, user.name)
       || rule.userPrefixes.contains { user.name.hasPrefix(bytes: $0) }
@@ -103,14 +103,16 @@ final class FlowSchema: Sendable {
 
   private static func covers(_ rule: Rule, _ info: RequestInfo) -> Bool {
     let verb = info.verb.rawValue
-    guard let asked = info.resource else {
+    guard let requested = info.resource else {
       return rule.paths.contains { verbs, paths in
         has(verbs, verb) && paths.contains { covers($0, info.target.path) }
       }
     }
     return rule.resources.contains {
-      has($0.verbs, verb) && has($0.groups, asked.group) && has($0.plurals, asked.qualifiedPlural)
-        && (asked.namespace.isEmpty ? $0.isClusterWide : has($0.namespaces, asked.namespace))
+      has($0.verbs, verb) && has($0.groups, requested.group)
+        && has($0.plurals, requested.qualifiedPlural)
+        && (requested.namespace.isEmpty
+          ? $0.isClusterWide : has($0.namespaces, requested.namespace))
     }
   }
 
@@ -121,7 +123,7 @@ final class FlowSchema: Sendable {
     return path.hasPrefix(prefix.hasSuffix(bytes: "/") ? prefix : prefix + "/")
   }
 
-  private static func has(_ list: [String], _ word: String) -> Bool {
-    list.contains { $0 == "*" || $0.hasBytes(of: word) }
+  private static func has(_ list: [String], _ value: String) -> Bool {
+    list.contains { $0 == "*" || $0.hasBytes(of: value) }
   }
 }

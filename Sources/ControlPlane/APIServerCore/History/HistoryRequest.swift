@@ -2,7 +2,7 @@ import Base
 public import ReconcilerKit
 public import Registry
 
-/// A request for the cluster history, which the core hands to the shell once it knows the user.
+/// A request for the cluster history, which the core hands to the shell after authentication.
 ///
 /// It is not authorized yet, because the permissions are those of the objects in the response.
 public struct HistoryRequest: Sendable {
@@ -22,11 +22,11 @@ public struct HistoryRequest: Sendable {
   public let revision: Int64
   /// Whether RBAC lets the user do this.
   public let allows: @Sendable (AccessAttributes) -> Bool
-  private let target: RequestTarget
+  private let target: APIRequestTarget
 
   /// Returns nil for a path that is not a route.
   public init?(
-    _ target: RequestTarget, user: String, view: ClusterView, revision: Int64,
+    _ target: APIRequestTarget, user: String, view: ClusterView, revision: Int64,
     allows: @escaping @Sendable (AccessAttributes) -> Bool
   ) {
     guard let route = target.path.removingPrefix(Self.root + "/").flatMap(Route.init) else {
@@ -51,7 +51,9 @@ public struct HistoryRequest: Sendable {
   }
 
   /// Returns nil for any other request.
-  static func verdict(_ exchange: Exchange, _ serving: Serving) throws(APIStatus) -> Verdict? {
+  static func verdict(_ exchange: Exchange, _ serving: ServerContext) throws(APIStatus)
+    -> HandlerAction?
+  {
     guard exchange.info.resource?.group == "history.keelson.dev", let user = exchange.user else {
       return nil
     }

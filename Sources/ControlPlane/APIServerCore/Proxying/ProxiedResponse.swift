@@ -1,15 +1,15 @@
 public import Base
 public import HTTP
 
-/// Passes a pod's answer on, whatever its status, with links that lead through the proxy again.
+/// Relays a pod's response, whatever its status, and rewrites its links to point through the proxy.
 public struct ProxiedResponse: RelayedResponse {
-  /// A page of HTML is held until it is whole. A longer one is passed on with its links unchanged.
+  /// An HTML page is buffered up to this size. A larger one is relayed with its links unchanged.
   static let pageBytesMax = 4 << 20
 
   private let links: ProxyLinks
   private let isHead: Bool
-  /// The answer so far, while nothing of it has been passed on.
-  private var held: APIResponse?
+  /// The buffered response, while none of it has been relayed.
+  private var buffered: APIResponse?
   private var page: [UInt8] = []
 
   public init(to request: ProxyRequest) {
@@ -27,22 +27,22 @@ public struct ProxiedResponse: RelayedResponse {
       fields["content-type"]?.text.lowercased().hasPrefix("text/html") == true
       && fields["content-encoding"] == nil && fields["content-range"] == nil && !isHead
     guard isPage || status.forbidsBody else { return [.head(status, passed)] }
-    held = APIResponse(status, passed)
+    buffered = APIResponse(status, passed)
     return []
   }
 
   public mutating func body(_ bytes: Bytes) -> [ResponsePart] {
-    guard let response = held else { return [.body(bytes, isLast: false)] }
+    guard let response = buffered else { return [.body(bytes, isLast: false)] }
     page += bytes.array
     guard page.count > Self.pageBytesMax else { return [] }
-    defer { (held, page) = (nil, []) }
+    defer { (buffered, page) = (nil, []) }
     return [.head(response.status, response.fields), .body(Bytes(page), isLast: false)]
   }
 
   public func end() -> [ResponsePart] {
-    guard var response = held else { return [.body(Bytes(), isLast: true)] }
+    guard var response = buffered else { return [.body(Bytes(), isLast: true)] }
     response.body = Bytes(links.page(page))
-    return [.whole(response)]
+    return [.complete(response)]
   }
 
   public func failure(_ reason: String) -> APIResponse {

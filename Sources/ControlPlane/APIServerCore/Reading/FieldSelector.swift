@@ -3,11 +3,11 @@ import JSON
 import Objects
 import Schemas
 
-/// Which fields an object must have (apimachinery fields.ParseSelector): `a=b,c!=d`.
+/// A field selector such as `a=b,c!=d` (apimachinery fields.ParseSelector).
 struct FieldSelector: Equatable, Sendable {
-  /// All must hold.
+  /// All terms must match.
   private let terms: [Term]
-  /// Terms about the fields of a custom kind are held against objects in this version.
+  /// The version in which custom objects are matched against terms on custom fields.
   private var version: Kind?
 
   struct Term: Hashable, Sendable {
@@ -19,9 +19,9 @@ struct FieldSelector: Equatable, Sendable {
   enum Field: Hashable, Sendable {
     case name
     case namespace
-    /// Among the kind's selectable fields.
-    case place(Int)
-    /// It is one of a definition's `selectableFields`.
+    /// An index into the kind's selectable fields.
+    case selectable(Int)
+    /// One of a CRD's `selectableFields`.
     case custom(MemberPath)
   }
 
@@ -31,12 +31,12 @@ struct FieldSelector: Equatable, Sendable {
     self.terms = terms
   }
 
-  /// Throws 400 for what is no selector, and for a field that the kind has no selector of.
+  /// Throws 400 for an invalid selector or a field that the kind does not support.
   init(parsing text: String, of kind: Kind) throws(APIStatus) {
     let selectable = SelectableFields[kind]
     var terms: [Term] = []
     for part in Self.parts(of: text) where !part.isEmpty {
-      guard let (label, isEqual, value) = Self.sides(of: part) else {
+      guard let (label, isEqual, value) = Self.splitTerm(of: part) else {
         throw .badRequest("invalid selector: '\(text)'; can't understand '\(part)'")
       }
       let isCustom = kind.custom?.version.selectableFields.contains(label) == true
@@ -52,17 +52,17 @@ struct FieldSelector: Equatable, Sendable {
 
   var isEverything: Bool { terms.isEmpty }
 
-  /// The one name that an object can have.
+  /// The name that the selector requires, if any.
   var name: String? { required(.name) }
   var namespace: String? { required(.namespace) }
 
-  /// The one value that a field of the kind can have.
+  /// Returns the value that the selector requires for a field, if any.
   func required(_ label: String, of kind: Kind) -> String? {
-    SelectableFields[kind].place(of: label).flatMap { required(.place($0)) }
+    SelectableFields[kind].index(of: label).flatMap { required(.selectable($0)) }
   }
 
-  /// With the name that a watch's path says (apiserver ListResource).
-  func naming(_ name: String) throws(APIStatus) -> FieldSelector {
+  /// Returns the selector restricted to the name in a watch path (apiserver ListResource).
+  func restricted(_ name: String) throws(APIStatus) -> FieldSelector {
     if isEverything {
       return FieldSelector(terms: [Term(field: .name, isEqual: true, value: name)])
     }
@@ -76,35 +76,35 @@ struct FieldSelector: Equatable, Sendable {
     terms.first { $0.field == field && $0.isEqual }?.value
   }
 
-  /// Tells whether the terms about custom fields hold. They count as holding for a state that a
-  /// webhook has still to convert: it is asked about again after that.
+  /// Whether the terms on custom fields match. A state that still needs webhook conversion counts
+  /// as matching, and is checked again afterwards.
   func matchesCustom(_ state: ObjectState) -> Bool {
     guard let custom = version?.custom, !state.needsWebhook(for: custom) else { return true }
     let json = state.json(as: custom)
     return terms.allSatisfy { term in
       guard case .custom(let path) = term.field else { return true }
-      let own = path.value(in: json).flatMap { $0.isNull ? nil : $0.string ?? $0.text() } ?? ""
-      return own.hasBytes(of: term.value) == term.isEqual
+      let actual = path.value(in: json).flatMap { $0.isNull ? nil : $0.string ?? $0.text() } ?? ""
+      return actual.hasBytes(of: term.value) == term.isEqual
     }
   }
 
   var hasCustomFields: Bool { version != nil }
 
-  /// Tells whether the other terms hold. `value` gives the kind's field at a place.
+  /// Whether the other terms match. `value` returns the selectable field at an index.
   func matches(_ key: ObjectKey, _ value: (Int) -> String) -> Bool {
     terms.allSatisfy { term in
-      let own: String
+      let actual: String
       switch term.field {
-      case .name: own = key.name
-      case .namespace: own = key.namespace
-      case .place(let place): own = value(place)
+      case .name: actual = key.name
+      case .namespace: actual = key.namespace
+      case .selectable(let position): actual = value(position)
       case .custom: return true
       }
-      return own.hasBytes(of: term.value) == term.isEqual
+      return actual.hasBytes(of: term.value) == term.isEqual
     }
   }
 
-  // MARK: - Reading
+  // MARK: - Parsing
 
   private static func field(
     _ label: String, _ selectable: SelectableFields
@@ -113,14 +113,14 @@ struct FieldSelector: Equatable, Sendable {
     case "metadata.name": return .name
     case "metadata.namespace": return .namespace
     default:
-      guard let place = selectable.place(of: label) else {
+      guard let position = selectable.index(of: label) else {
         throw .badRequest("field label not supported: \(label)")
       }
-      return .place(place)
+      return .selectable(position)
     }
   }
 
-  /// Between commas that no backslash goes before.
+  /// Splits the text at unescaped commas.
   private static func parts(of text: String) -> [String] {
     var parts: [[UInt8]] = [[]]
     var isEscaped = false
@@ -135,33 +135,33 @@ struct FieldSelector: Equatable, Sendable {
     return parts.map { String(decoding: $0, as: UTF8.self) }
   }
 
-  /// At the first of `!=`, `==`, `=`.
-  private static func sides(of part: String) -> (String, isEqual: Bool, String)? {
+  /// Splits a term at the first `!=`, `==` or `=`.
+  private static func splitTerm(of part: String) -> (String, isEqual: Bool, String)? {
     let bytes = Array(part.utf8)
-    var place = 0
-    while place < bytes.count {
-      let next = place + 1 < bytes.count ? bytes[place + 1] : 0
+    var position = 0
+    while position < bytes.count {
+      let next = position + 1 < bytes.count ? bytes[position + 1] : 0
       let (length, isEqual): (Int, Bool)
-      switch (bytes[place], next) {
+      switch (bytes[position], next) {
       case (UInt8(ascii: "\\"), _):
-        place += 2
+        position += 2
         continue
       case (UInt8(ascii: "!"), UInt8(ascii: "=")): (length, isEqual) = (2, false)
       case (UInt8(ascii: "="), UInt8(ascii: "=")): (length, isEqual) = (2, true)
       case (UInt8(ascii: "="), _): (length, isEqual) = (1, true)
       default:
-        place += 1
+        position += 1
         continue
       }
       return (
-        String(decoding: bytes[..<place], as: UTF8.self), isEqual,
-        String(decoding: bytes[(place + length)...], as: UTF8.self)
+        String(decoding: bytes[..<position], as: UTF8.self), isEqual,
+        String(decoding: bytes[(position + length)...], as: UTF8.self)
       )
     }
     return nil
   }
 
-  /// A backslash stands before a backslash, a comma and an equals sign.
+  /// Removes the backslash that escapes a backslash, a comma or an equals sign.
   private static func unescaped(_ text: String) throws(APIStatus) -> String {
     var unescaped: [UInt8] = []
     var isEscaped = false
@@ -189,7 +189,7 @@ struct FieldSelector: Equatable, Sendable {
   }
 }
 
-/// Which objects of a kind are meant.
+/// A label selector and a field selector.
 struct ObjectSelector: Equatable, Sendable {
   var labels = LabelSelector.everything
   var fields = FieldSelector.everything
@@ -208,16 +208,16 @@ struct ObjectSelector: Equatable, Sendable {
     return fields.matches(key) { selectable.fields[$0].value(in: json) }
   }
 
-  func matches(_ key: ObjectKey, _ facts: SelectableFacts) -> Bool {
-    if !labels.isEverything, !labels.matches(facts.labels) { return false }
-    return fields.isEverything || fields.matches(key) { facts.fields[$0] }
+  func matches(_ key: ObjectKey, _ attributes: SelectableAttributes) -> Bool {
+    if !labels.isEverything, !labels.matches(attributes.labels) { return false }
+    return fields.isEverything || fields.matches(key) { attributes.fields[$0] }
   }
 }
 
-/// What selectors ask of an object, kept when the object itself is not.
-struct SelectableFacts: Equatable, Sendable {
+/// The values that selectors match, retained when the object itself is not.
+struct SelectableAttributes: Equatable, Sendable {
   let labels: [String: String]
-  /// One for each of the kind's selectable fields.
+  /// One value for each of the kind's selectable fields.
   let fields: [String]
 
   init(_ object: StoredObject, _ selectable: SelectableFields) {

@@ -1,13 +1,13 @@
 import JSON
 import Objects
 
-/// What the query of a list or a watch says (meta/v1 ListOptions).
+/// The query parameters of a list or a watch (meta/v1 ListOptions).
 struct ListOptions: Equatable, Sendable {
   var selector = ObjectSelector()
-  /// 0: no limit.
+  /// 0 means no limit.
   var limit: Int64 = 0
   var continueText = ""
-  var revision = AskedRevision.latest
+  var revision = RequestedRevision.latest
   var match: Match?
   var sendsInitialEvents: Bool?
   var allowsBookmarks = false
@@ -18,8 +18,8 @@ struct ListOptions: Equatable, Sendable {
     case notOlderThan = "NotOlderThan"
   }
 
-  /// 400 and 422 as kube-apiserver answers.
-  init(_ target: RequestTarget, of kind: Kind, isWatch: Bool) throws(APIStatus) {
+  /// Throws 400 or 422 for invalid options, as kube-apiserver does.
+  init(_ target: APIRequestTarget, of kind: Kind, isWatch: Bool) throws(APIStatus) {
     limit = try Self.number(target["limit"]) ?? 0
     timeoutSeconds = try Self.number(target["timeoutSeconds"])
     sendsInitialEvents = target.flag("sendInitialEvents")
@@ -34,7 +34,7 @@ struct ListOptions: Equatable, Sendable {
       throw .badRequest(text)
     }
     selector.fields = try FieldSelector(parsing: target["fieldSelector"] ?? "", of: kind)
-    revision = try AskedRevision(target["resourceVersion"] ?? "", isWatch: isWatch)
+    revision = try RequestedRevision(target["resourceVersion"] ?? "", isWatch: isWatch)
   }
 
   private static func number(_ text: String?) throws(APIStatus) -> Int64? {
@@ -52,7 +52,7 @@ struct ListOptions: Equatable, Sendable {
   }
 
   /// meta/internalversion/validation, ValidateListOptions.
-  private static func check(_ target: RequestTarget, isWatch: Bool) throws(APIStatus) {
+  private static func check(_ target: APIRequestTarget, isWatch: Bool) throws(APIStatus) {
     let match = target["resourceVersionMatch"] ?? ""
     var errors: [FieldError] = []
     func forbid(_ path: String, _ detail: String) {
@@ -108,14 +108,14 @@ struct ListOptions: Equatable, Sendable {
 }
 
 /// The query's resourceVersion.
-enum AskedRevision: Equatable, Sendable {
-  /// None: the newest.
+enum RequestedRevision: Equatable, Sendable {
+  /// Not set: the latest revision.
   case latest
-  /// `0`: whatever is at hand.
+  /// `0`: any cached revision.
   case any
   case at(Int64)
 
-  /// Each verb words its refusal differently.
+  /// The error for an invalid value differs between lists and watches.
   init(_ text: String, isWatch: Bool) throws(APIStatus) {
     if text.isEmpty {
       self = .latest
@@ -123,9 +123,9 @@ enum AskedRevision: Equatable, Sendable {
     }
     guard ListOptions.isDigits(text), let revision = Int64(text) else {
       let quoted = JSONValue.string(text).text()
-      let why = ListOptions.isDigits(text) ? "value out of range" : "invalid syntax"
+      let reason = ListOptions.isDigits(text) ? "value out of range" : "invalid syntax"
       let message =
-        "resourceVersion: Invalid value: \(quoted): strconv.ParseUint: parsing \(quoted): \(why)"
+        "resourceVersion: Invalid value: \(quoted): strconv.ParseUint: parsing \(quoted): \(reason)"
       if isWatch { throw APIStatus(500, "", message) }
       throw .badRequest("invalid resource version: \(message)")
     }

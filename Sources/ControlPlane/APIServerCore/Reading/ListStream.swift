@@ -5,11 +5,11 @@ import Objects
 import Protobuf
 import Schemas
 
-/// What a list tells, in the order of the keys.
-enum ListItems: Sendable {
-  /// Of the view.
+/// The items of a list, in key order.
+enum ListResponseItems: Sendable {
+  /// Objects from the view.
   case objects(ArraySlice<StoredObject>)
-  /// Of the store, at an older revision.
+  /// Objects from the store, at an older revision.
   case states(ArraySlice<ObjectState>)
 
   var count: Int {
@@ -33,12 +33,12 @@ enum ListItems: Sendable {
   }
 }
 
-/// One list on its way to its client, slice by slice, so that a long one neither holds up the
-/// others nor lies in memory as a whole.
+/// A list response that is encoded slice by slice, so that a large list neither blocks other
+/// requests nor is held in memory completely.
 public struct ListStream: Sendable {
-  /// Of one slice; a list that is no longer is answered at once.
+  /// The maximum size of a slice. A list that fits in one is sent as a single response.
   static let sliceBytesMax = 128 << 10
-  /// Rows take longer than their bytes tell.
+  /// Also limits the item count, because table rows are expensive for their size.
   static let sliceItemsMax = 128
 
   private var representation: Representation
@@ -46,18 +46,17 @@ public struct ListStream: Sendable {
   private let metadata: ListMetadata
   private let table: TableDocument?
   private let now: WallTime
-  private var items: ListItems
-  private var rest: ListItems
-  private var told = 0
-  /// The list's message: its length stands ahead of it, so that it is sent as a whole.
+  private var items: ListResponseItems
+  private var rest: ListResponseItems
+  private var writtenCount = 0
+  /// The protobuf message. It is sent only when complete, because its length comes first.
   private var message = ByteBuffer()
-  private var hasBegun = false
-  /// The head has been sent.
-  var isAnnounced = false
-  /// What the client is warned of.
+  private var hasStarted = false
+  /// Whether the response head has been sent.
+  var isHeadSent = false
   var warnings: [String] = []
 
-  init(_ plan: ListPlan, _ items: ListItems, _ metadata: ListMetadata, now: WallTime) {
+  init(_ plan: ListPlan, _ items: ListResponseItems, _ metadata: ListMetadata, now: WallTime) {
     representation = plan.representation
     kind = plan.scope.kind
     self.metadata = metadata
@@ -67,11 +66,11 @@ public struct ListStream: Sendable {
     table =
       switch plan.representation.form {
       case .table: TableDocument(plan.representation, plan.scope.kind)
-      case .whole, .partial: nil
+      case .full, .partial: nil
       }
   }
 
-  /// These are all that the list is to tell.
+  /// All items of the list.
   var states: [ObjectState] {
     switch items {
     case .objects(let objects): objects.compactMap(ObjectState.init)
@@ -79,42 +78,43 @@ public struct ListStream: Sendable {
     }
   }
 
-  /// Returns the list with other items. Nothing of it has been sent.
-  func holding(_ states: [ObjectState]) -> ListStream {
+  /// Returns the list with different items. Call it only before anything is sent.
+  func replacingItems(_ states: [ObjectState]) -> ListStream {
     var stream = self
     stream.items = .states(states[...])
     stream.rest = stream.items
     return stream
   }
 
-  /// Of the head: the encoding is known once something has been written.
+  /// The response headers. The encoding is final only after the first bytes are written.
   var fields: HeaderFields {
     var fields = representation.encoding.fields
     if !warnings.isEmpty { fields.append(warnings: warnings) }
     return fields
   }
 
-  /// So many items are still to be written.
-  var restCount: Int { rest.count }
+  /// The number of items that remain to be written.
+  var remainingCount: Int { rest.count }
 
-  /// What comes next, and whether that is the end. The first bytes come with the type of all.
+  /// Returns the next chunk, and whether it is the last. The first non-empty chunk fixes the
+  /// content type.
   mutating func next() -> (bytes: Bytes, isLast: Bool) {
     if representation.encoding == .protobuf {
-      if let next = nextOfMessage() { return next }
-      // Some object has no protobuf form: clients read JSON as well.
+      if let next = nextProtobufChunk() { return next }
+      // An object has no protobuf form, so fall back to JSON, which clients also accept.
       representation.encoding = .json
-      (rest, told, hasBegun) = (items, 0, false)
+      (rest, writtenCount, hasStarted) = (items, 0, false)
     }
     var buffer = ByteBuffer()
-    if !hasBegun {
-      hasBegun = true
+    if !hasStarted {
+      hasStarted = true
       begin(&buffer)
     }
     var items = 0
     while items < Self.sliceItemsMax, buffer.count < Self.sliceBytesMax {
       guard let state = rest.popFirst() else { break }
       write(state, &buffer)
-      told += 1
+      writtenCount += 1
       items += 1
     }
     let isLast = rest.count == 0
@@ -124,18 +124,18 @@ public struct ListStream: Sendable {
 
   // MARK: - Protobuf
 
-  /// Nil where something cannot be written.
-  private mutating func nextOfMessage() -> (bytes: Bytes, isLast: Bool)? {
+  /// Returns nil if an object cannot be encoded as protobuf.
+  private mutating func nextProtobufChunk() -> (bytes: Bytes, isLast: Bool)? {
     let list = JSONObject(envelope.map { JSONObject.Member(name: $0.name, value: $0.value) })
-    if !hasBegun {
-      hasBegun = true
+    if !hasStarted {
+      hasStarted = true
       guard let head = Self.content(list.bytes) else { return nil }
       message.write(head)
     }
     var items = 0
     while items < Self.sliceItemsMax, let state = rest.popFirst() {
       var buffer = ByteBuffer()
-      representation.write(state, as: kind, .alone, into: &buffer)
+      representation.write(state, as: kind, .standalone, into: &buffer)
       guard let item = Self.content(buffer.take()) else { return nil }
       message.write(bytes: item, field: 2)
       items += 1
@@ -182,7 +182,7 @@ public struct ListStream: Sendable {
   private var envelope: [(name: String, value: JSONValue)] {
     let (name, version): (String, String) =
       switch representation.form {
-      case .whole: (kind.listName, kind.apiVersion)
+      case .full: (kind.listName, kind.apiVersion)
       case .partial(let version): ("PartialObjectMetadataList", "meta.k8s.io/\(version)")
       case .table(let version): ("Table", "meta.k8s.io/\(version)")
       }
@@ -193,8 +193,8 @@ public struct ListStream: Sendable {
     return members
   }
 
-  /// A list of custom objects has its members in the order of their names, as in Kubernetes.
-  private var isSorted: Bool { kind.isCustom && representation.form == .whole }
+  /// Whether the list's fields are sorted by name, as Kubernetes does for custom objects.
+  private var isSorted: Bool { kind.isCustom && representation.form == .full }
 
   private var listMetadata: JSONValue {
     var metadata = metadata
@@ -229,7 +229,7 @@ public struct ListStream: Sendable {
       let rest: JSONValue = ["kind": .string(kind.listName), "metadata": listMetadata.sorted]
       buffer.write("]," + rest.text().dropFirst() + "\n")
     case .compact: buffer.write("]}\n")
-    case .indented: buffer.write(told == 0 ? "]\n}\n" : "\n  ]\n}\n")
+    case .indented: buffer.write(writtenCount == 0 ? "]\n}\n" : "\n  ]\n}\n")
     case .yaml: break
     }
   }
@@ -237,14 +237,14 @@ public struct ListStream: Sendable {
   private func write(_ state: ObjectState, _ buffer: inout ByteBuffer) {
     switch layout {
     case .compact:
-      if told > 0 { buffer.write(UInt8(ascii: ",")) }
+      if writtenCount > 0 { buffer.write(UInt8(ascii: ",")) }
       writeCompact(state, &buffer)
     case .indented:
-      buffer.write(told > 0 ? ",\n    " : "\n    ")
-      buffer.write(Self.shifted(tree(state).text(.indented), by: "    "))
+      buffer.write(writtenCount > 0 ? ",\n    " : "\n    ")
+      buffer.write(Self.indented(tree(state).text(.indented), by: "    "))
     case .yaml:
       let text = tree(state).yaml
-      buffer.write("- " + Self.shifted(String(text.dropLast()), by: "  ") + "\n")
+      buffer.write("- " + Self.indented(String(text.dropLast()), by: "  ") + "\n")
     }
   }
 
@@ -262,15 +262,15 @@ public struct ListStream: Sendable {
     return JSONValue(written: buffer.take())
   }
 
-  /// Lines after the first go to the right; an empty one stays empty.
-  private static func shifted(_ text: String, by space: String) -> String {
-    var shifted: [UInt8] = []
+  /// Indents every non-empty line except the first.
+  private static func indented(_ text: String, by space: String) -> String {
+    var indented: [UInt8] = []
     let bytes = Array(text.utf8)
-    for (place, byte) in bytes.enumerated() {
-      shifted.append(byte)
-      guard byte == 0x0A, place + 1 < bytes.count, bytes[place + 1] != 0x0A else { continue }
-      shifted += space.utf8
+    for (offset, byte) in bytes.enumerated() {
+      indented.append(byte)
+      guard byte == 0x0A, offset + 1 < bytes.count, bytes[offset + 1] != 0x0A else { continue }
+      indented += space.utf8
     }
-    return String(decoding: shifted, as: UTF8.self)
+    return String(decoding: indented, as: UTF8.self)
   }
 }

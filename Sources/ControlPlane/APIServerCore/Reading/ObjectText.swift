@@ -2,13 +2,13 @@ import Base
 import JSON
 import Objects
 
-/// A stored object's JSON text, taken apart where answers differ from it: so that it is copied, not
-/// written anew, for every reader.
+/// A stored object's JSON text, split where responses differ from it, so that it can be copied
+/// instead of re-encoded for every reader.
 ///
-/// The store's value has no resourceVersion, and the version that a reader asks for may be another
-/// one than it was stored in. What follows the members that are found is copied as it is.
+/// The stored value has no resourceVersion, and the requested API version may differ from the
+/// stored one. Everything after the located members is copied unchanged.
 struct ObjectText {
-  // Made once: a literal of so many bytes allocates at each use.
+  // Created once, because a literal of this size allocates on each use.
   private static let kindStart = Bytes("\"kind\":\"")
   private static let versionStart = Bytes("\",\"apiVersion\":\"")
   private static let headEnd = Bytes("\",")
@@ -16,18 +16,17 @@ struct ObjectText {
   private static let revisionStart = Bytes("\"resourceVersion\":\"")
 
   private let text: Bytes
-  /// Within the braces of `metadata`.
+  /// The range between the braces of `metadata`.
   let metadata: Range<Int>
-  /// Members ahead of `tail` other than apiVersion, kind and metadata.
-  private var kept: [Range<Int>] = []
-  /// From a comma, or the closing brace, to the end.
+  /// The members before `tail`, other than apiVersion, kind and metadata.
+  private var otherMembers: [Range<Int>] = []
+  /// The offset of the comma or closing brace from which the rest is copied.
   private let tail: Int
 
-  /// Nil where the text is not laid out so that it can be copied: without metadata, or with a
-  /// resourceVersion of its own.
+  /// Fails if the text cannot be copied, because it has no metadata or has its own resourceVersion.
   init?(_ value: Bytes) {
     var scanner = TextScanner(value.array)
-    guard scanner.take(UInt8(ascii: "{")) else { return nil }
+    guard scanner.consumeByte(UInt8(ascii: "{")) else { return nil }
     var metadata: Range<Int>?
     var found = 0
     while found < 3, !scanner.isAt(UInt8(ascii: "}")) {
@@ -43,10 +42,12 @@ struct ObjectText {
         found += 1
       case .resourceVersion, .other:
         guard scanner.skipValue() else { return nil }
-        kept.append(start..<scanner.offset)
+        otherMembers.append(start..<scanner.offset)
       }
       if found == 3 { break }
-      guard scanner.take(UInt8(ascii: ",")) || scanner.isAt(UInt8(ascii: "}")) else { return nil }
+      guard scanner.consumeByte(UInt8(ascii: ",")) || scanner.isAt(UInt8(ascii: "}")) else {
+        return nil
+      }
     }
     scanner.skipSpace()
     guard let metadata,
@@ -57,8 +58,8 @@ struct ObjectText {
     text = Bytes(scanner.text)
   }
 
-  /// The whole object. `kind`: nil for an item of a list, whose kind the list tells; `revision`: 0
-  /// for what is not stored.
+  /// Writes the complete object. `kind` is nil for a list item, and `revision` is 0 for an object
+  /// that is not stored.
   func write(into buffer: inout ByteBuffer, kind: Kind?, revision: Int64) {
     buffer.reserve(text.count + 96)
     buffer.write(UInt8(ascii: "{"))
@@ -74,14 +75,14 @@ struct ObjectText {
       buffer.write(Self.headEnd)
     }
     writeMetadata(into: &buffer, revision: revision)
-    for range in kept {
+    for range in otherMembers {
       buffer.write(UInt8(ascii: ","))
       buffer.write(text[range])
     }
     buffer.write(text.dropFirst(tail))
   }
 
-  /// The object's metadata as a kind of its own (meta/v1 PartialObjectMetadata).
+  /// Writes the object's metadata as meta/v1 PartialObjectMetadata.
   func writePartial(into buffer: inout ByteBuffer, apiVersion: String, revision: Int64) {
     buffer.write(UInt8(ascii: "{"))
     buffer.write("\"kind\":\"PartialObjectMetadata\",\"apiVersion\":\"\(apiVersion)\",")
@@ -102,7 +103,8 @@ struct ObjectText {
   }
 }
 
-/// Walks over JSON that a parser has accepted: it finds ends, and checks no more than that.
+/// Scans JSON that a parser has already accepted. It finds the ends of values and validates nothing
+/// else.
 private struct TextScanner {
   enum Name {
     case apiVersion
@@ -125,8 +127,8 @@ private struct TextScanner {
 
   func isAt(_ byte: UInt8) -> Bool { offset < text.count && text[offset] == byte }
 
-  /// Space, the byte, space.
-  mutating func take(_ byte: UInt8) -> Bool {
+  /// Consumes the byte and the whitespace around it.
+  mutating func consumeByte(_ byte: UInt8) -> Bool {
     skipSpace()
     guard isAt(byte) else { return false }
     offset += 1
@@ -134,17 +136,17 @@ private struct TextScanner {
     return true
   }
 
-  /// A member's name and its colon. A name with an escape counts as another one.
+  /// Consumes a member name and its colon. A name with an escape counts as `other`.
   mutating func name() -> Name? {
     let start = offset + 1
     guard skipString() else { return nil }
     let name = start..<offset - 1
-    guard take(UInt8(ascii: ":")) else { return nil }
+    guard consumeByte(UInt8(ascii: ":")) else { return nil }
     switch name.count {
-    case 4: return spells(name, Self.kind) ? .kind : .other
-    case 8: return spells(name, Self.metadata) ? .metadata : .other
-    case 10: return spells(name, Self.apiVersion) ? .apiVersion : .other
-    case 15: return spells(name, Self.resourceVersion) ? .resourceVersion : .other
+    case 4: return matches(name, Self.kind) ? .kind : .other
+    case 8: return matches(name, Self.metadata) ? .metadata : .other
+    case 10: return matches(name, Self.apiVersion) ? .apiVersion : .other
+    case 15: return matches(name, Self.resourceVersion) ? .resourceVersion : .other
     default: return .other
     }
   }
@@ -154,16 +156,16 @@ private struct TextScanner {
   private static let metadata = Array("metadata".utf8)
   private static let resourceVersion = Array("resourceVersion".utf8)
 
-  private func spells(_ range: Range<Int>, _ name: [UInt8]) -> Bool {
+  private func matches(_ range: Range<Int>, _ name: [UInt8]) -> Bool {
     for offset in 0..<name.count where text[range.lowerBound + offset] != name[offset] {
       return false
     }
     return true
   }
 
-  /// What is between an object's braces, without space around it.
+  /// Consumes an object and returns the range between its braces, without surrounding whitespace.
   mutating func objectWithoutResourceVersion() -> Range<Int>? {
-    guard take(UInt8(ascii: "{")) else { return nil }
+    guard consumeByte(UInt8(ascii: "{")) else { return nil }
     let start = offset
     var end = offset
     while !isAt(UInt8(ascii: "}")) {
@@ -171,7 +173,7 @@ private struct TextScanner {
       if case .resourceVersion = name { return nil }
       guard skipValue() else { return nil }
       end = offset
-      guard take(UInt8(ascii: ",")) || isAt(UInt8(ascii: "}")) else { return nil }
+      guard consumeByte(UInt8(ascii: ",")) || isAt(UInt8(ascii: "}")) else { return nil }
     }
     offset += 1
     return start..<end
@@ -182,15 +184,16 @@ private struct TextScanner {
     return skipRestOfString()
   }
 
-  /// From a string's first quotation mark on.
+  /// Skips a string, starting at its opening quotation mark.
   private mutating func skipRestOfString() -> Bool {
-    var place = text.unescapedTextEnd(from: offset + 1)
-    while place < text.count {
-      if text[place] == UInt8(ascii: "\"") {
-        offset = place + 1
+    var position = text.unescapedTextEnd(from: offset + 1)
+    while position < text.count {
+      if text[position] == UInt8(ascii: "\"") {
+        offset = position + 1
         return true
       }
-      place = text.unescapedTextEnd(from: place + (text[place] == UInt8(ascii: "\\") ? 2 : 1))
+      position = text.unescapedTextEnd(
+        from: position + (text[position] == UInt8(ascii: "\\") ? 2 : 1))
     }
     return false
   }
@@ -212,27 +215,27 @@ private struct TextScanner {
   }
 
   private mutating func skipNested() -> Bool {
-    // Every reader's object comes by here: by local places, which stay in registers.
+    // This is a hot path for all reads, so it uses local variables, which stay in registers.
     let text = text
-    var place = offset
+    var position = offset
     var depth = 0
-    while place < text.count {
-      switch text[place] {
+    while position < text.count {
+      switch text[position] {
       case UInt8(ascii: "\""):
-        offset = place
+        offset = position
         guard skipRestOfString() else { return false }
-        place = offset
+        position = offset
         continue
       case UInt8(ascii: "{"), UInt8(ascii: "["): depth += 1
       case UInt8(ascii: "}"), UInt8(ascii: "]"):
         depth -= 1
         if depth == 0 {
-          offset = place + 1
+          offset = position + 1
           return true
         }
       default: break
       }
-      place += 1
+      position += 1
     }
     return false
   }

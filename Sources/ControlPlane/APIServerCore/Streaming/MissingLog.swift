@@ -2,38 +2,38 @@ import Base
 import JSON
 import Objects
 
-/// Why a container has no log, by its pod's status, in the kubelet's words
+/// Explains from the pod's status why a container has no log, with the kubelet's messages
 /// (validateContainerLogStatus).
 ///
-/// A node would say the same. But it may not have heard of the pod yet, or refuse to run it, and
-/// then has no word for what people ask: why nothing has begun.
+/// A node would return the same message. But it may not know the pod yet or may have rejected it,
+/// and then cannot explain why the container has not started.
 struct MissingLog {
   let pod: StoredObject
   let container: String
-  /// Of the attempt before the present one.
+  /// Whether the log of the previous container instance is requested.
   let previous: Bool
 
-  /// Nil where there is a log, or where only the node can tell.
+  /// Nil if a log exists, or if only the node can determine that.
   var reason: String? {
-    let place = "container \(GoText.quoted(container)) in pod \(GoText.quoted(pod.meta.name))"
+    let subject = "container \(GoText.quoted(container)) in pod \(GoText.quoted(pod.meta.name))"
     let status = status
     let state = status?["state"]
     let last = status?["lastState"]?["terminated"]
     if previous {
-      return last == nil ? "previous terminated \(place) not found" : nil
+      return last == nil ? "previous terminated \(subject) not found" : nil
     }
     if state?["running"] != nil || last != nil { return nil }
     if let end = state?["terminated"] {
-      // One that never began has no time at which it did.
+      // A container that never started has no start time.
       let hasRun = end["startedAt"]?.string != nil || end["containerID"]?.string != nil
-      return hasRun ? nil : "\(place) is terminated"
+      return hasRun ? nil : "\(subject) is terminated"
     }
     guard status == nil || state?["waiting"] != nil else {
-      return "\(place) is waiting to start - no logs yet"
+      return "\(subject) is waiting to start - no logs yet"
     }
-    if status == nil, hasEnded { return "\(place) is not available" }
+    if status == nil, isPodFinished { return "\(subject) is not available" }
     let reason = state?["waiting"]?["reason"]?.string ?? initialReason
-    return "\(place) is waiting to start: \(Self.text(of: reason))"
+    return "\(subject) is waiting to start: \(Self.text(of: reason))"
   }
 
   private static func text(of reason: String) -> String {
@@ -52,11 +52,12 @@ struct MissingLog {
     return nil
   }
 
-  private var hasEnded: Bool {
+  private var isPodFinished: Bool {
     ["Succeeded", "Failed"].contains(pod.json["status"]?["phase"]?.string)
   }
 
-  /// Of a container that its node has said nothing of (kubelet convertToAPIContainerStatuses).
+  /// The waiting reason of a container without a reported status (kubelet
+  /// convertToAPIContainerStatuses).
   private var initialReason: String {
     (pod.json["spec"]?["initContainers"]?.array ?? []).isEmpty
       ? "ContainerCreating" : "PodInitializing"

@@ -1,19 +1,18 @@
 import Base
 import Objects
 
-/// What a watch delivers.
+/// The parameters of a watch.
 public struct WatchPlan: Sendable {
   let scope: ObjectScope
   let representation: Representation
   let start: Start
   let allowsBookmarks: Bool
-  /// After it the watch ends, and its client begins another one.
+  /// The watch ends after this time, and its client starts a new one.
   let lifetime: Duration
-  /// What the client is warned of.
   var warnings: [String] = []
 
   enum Start: Equatable, Sendable {
-    /// Everything there is, as if it came now; then a bookmark that says so, where it is wanted.
+    /// All existing objects as ADDED events, followed by a bookmark if `marksEnd` is true.
     case objects(marksEnd: Bool)
     /// The changes from now on.
     case now
@@ -22,21 +21,22 @@ public struct WatchPlan: Sendable {
   }
 }
 
-extension Reading {
-  /// Without `timeoutSeconds`: from half an hour to an hour, so that they do not all end at once
-  /// (kube-apiserver --min-request-timeout).
+extension ReadHandler {
+  /// Without `timeoutSeconds`, a watch lasts 30 to 60 minutes, so that watches do not all end
+  /// together (kube-apiserver --min-request-timeout).
   private static let lifetimeSecondsMin: Int64 = 1800
-  /// Longer ones end here: a year.
+  /// The maximum lifetime: one year.
   private static let lifetimeSecondsMax: Int64 = 31_536_000
 
   static func watch(
-    _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout Exchange, _ serving: Serving
-  ) throws(APIStatus) -> Verdict {
+    _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout Exchange,
+    _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
     let representation = try Representation(exchange, of: .watch)
     let start: WatchPlan.Start
     switch (options.sendsInitialEvents, options.revision) {
     case (true, .at(let revision)):
-      if let verdict = try reach(revision, exchange, serving) { return verdict }
+      if let verdict = try waitForRevision(revision, exchange, serving) { return verdict }
       start = .objects(marksEnd: options.allowsBookmarks)
     case (true, .latest), (nil, .latest):
       guard exchange.isFresh else { return .refresh }
@@ -54,9 +54,9 @@ extension Reading {
       guard serving.isReady else { return .refresh }
       start = .after(revision)
     }
-    let spread = Int64(exchange.id.number &* 2_654_435_761 % UInt64(lifetimeSecondsMin))
-    let asked = options.timeoutSeconds.flatMap { $0 > 0 ? $0 : nil }
-    let seconds = min(asked ?? lifetimeSecondsMin + spread, lifetimeSecondsMax)
+    let jitter = Int64(exchange.id.number &* 2_654_435_761 % UInt64(lifetimeSecondsMin))
+    let requestedSeconds = options.timeoutSeconds.flatMap { $0 > 0 ? $0 : nil }
+    let seconds = min(requestedSeconds ?? lifetimeSecondsMin + jitter, lifetimeSecondsMax)
     return .watch(
       WatchPlan(
         scope: scope, representation: representation, start: start,

@@ -1,9 +1,9 @@
 import Base
 import Objects
 
-/// Which watches a change of an object can concern: by kind, namespace and name.
+/// Finds the watches that a change may affect, by kind, namespace and name.
 struct WatcherIndex: Sendable {
-  /// In the order of their requests.
+  /// Watch slots, sorted by request ID.
   private struct Slots: Sendable {
     private(set) var items: [Item] = []
 
@@ -13,15 +13,15 @@ struct WatcherIndex: Sendable {
     }
 
     mutating func insert(_ id: RequestID, _ slot: Int) {
-      let place = items.lastIndex { $0.id < id }.map { $0 + 1 } ?? 0
-      items.insert(Item(id: id, slot: slot), at: place)
+      let position = items.lastIndex { $0.id < id }.map { $0 + 1 } ?? 0
+      items.insert(Item(id: id, slot: slot), at: position)
     }
 
     mutating func remove(_ id: RequestID) { items.removeAll { $0.id == id } }
   }
 
   private struct Names: Hashable {
-    /// Empty for all.
+    /// An empty string matches all.
     var namespace = ""
     var name = ""
   }
@@ -39,7 +39,7 @@ struct WatcherIndex: Sendable {
     if kinds[scope.kind]?.isEmpty == true { kinds[scope.kind] = nil }
   }
 
-  /// In the same order every time.
+  /// Returns the slots of the watches that may match the key, in a deterministic order.
   func slots(of key: ObjectKey) -> [Int] {
     guard let kind = kinds[key.kind] else { return [] }
     var slots: [Int] = []
@@ -54,7 +54,7 @@ struct WatcherIndex: Sendable {
   }
 
   private static func names(_ scope: ObjectScope) -> Names {
-    if let only = scope.only { return Names(namespace: only.namespace, name: only.name) }
+    if let only = scope.singleKey { return Names(namespace: only.namespace, name: only.name) }
     return Names(namespace: scope.namespace ?? "")
   }
 }

@@ -5,43 +5,43 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// Where a deletion of many objects stands: each goes in a Txn of its own, so that no revision
-/// changes two objects of a collection.
+/// The progress of a collection deletion. Each object is deleted in its own Txn, so that no
+/// revision changes two objects of a collection.
 struct CollectionDeletion: Sendable {
-  /// As they were when the request came, in the order of their keys.
+  /// The objects as they were when the request arrived, in key order.
   var objects: [StoredObject]
-  /// The field selector has still to be held against the custom fields of these.
-  var unscreened: ArraySlice<StoredObject> = []
-  /// A webhook is converting the first of them.
+  /// The objects whose custom fields have not yet been matched against the field selector.
+  var unfiltered: ArraySlice<StoredObject> = []
+  /// The in-flight webhook conversion of the first batch of `unfiltered`.
   var conversion: Conversion?
-  /// Everything before it has been dealt with.
+  /// The index of the next object to delete.
   var next = 0
-  /// Of the view that they were read from.
+  /// The revision of the view that the objects were read from.
   let revision: Int64
-  /// Admission has given these for the objects that are dealt with.
+  /// The admission warnings for the objects processed so far.
   var warnings: [String] = []
 }
 
-/// DELETE of a collection.
+/// Handles DELETE of a collection.
 extension WriteRequest {
-  /// An answer has no room for more.
+  /// The maximum number of warnings in one response.
   private static let warningsMax = 256
 
-  mutating func deleteCollection(_ exchange: inout Exchange) throws(APIStatus) -> Verdict {
+  mutating func deleteCollection(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
     let request = try DeleteRequest(exchange)
     exchange.warnings = request.warnings(for: target.kind)
     var deletion: CollectionDeletion
-    if let begun = exchange.deletion {
-      deletion = begun
-      // An object that finalizers hold must not be shown to webhooks a second time.
-      if case .committed? = exchange.answer {
-        (deletion.next, exchange.answer) = (begun.next + 1, nil)
+    if let inProgress = exchange.deletion {
+      deletion = inProgress
+      // An object that remains because of finalizers must not be sent to webhooks again.
+      if case .committed? = exchange.lastResult {
+        (deletion.next, exchange.lastResult) = (inProgress.next + 1, nil)
       }
     } else {
       guard exchange.isFresh else { return .refresh }
       deletion = try select(by: exchange.info.target)
     }
-    if let verdict = try screen(&deletion, &exchange) {
+    if let verdict = try filterByCustomFields(&deletion, &exchange) {
       exchange.deletion = deletion
       return verdict
     }
@@ -59,32 +59,35 @@ extension WriteRequest {
         continue
       }
       exchange.deletion = deletion
-      return .commit(Commit(transaction, then: .askAgain))
+      return .commit(PendingCommit(transaction, then: .rerunHandler))
     }
     let (kind, representation) = (target.served, representation)
     let states = deletion.objects.compactMap(ObjectState.init)
-    let answer: @Sendable ([ObjectState]) -> Verdict = { [revision = deletion.revision] states in
+    let respond: @Sendable ([ObjectState]) -> HandlerAction = {
+      [revision = deletion.revision] states in
       .respond(representation.response(.ok, document: Self.list(states, kind, at: revision)))
     }
-    guard let custom = kind.custom else { return answer(states) }
-    return try Reading.converting(states, to: custom, &exchange, serving, finish: answer)
+    guard let custom = kind.custom else { return respond(states) }
+    return try ReadHandler.converting(states, to: custom, &exchange, serving, finish: respond)
   }
 
-  /// Nil for an object that is gone already, or has been made anew. Preconditions are of each one.
+  /// Returns nil for an object that has already been deleted or recreated. Preconditions apply to
+  /// each object.
   private mutating func transaction(
     deleting listed: StoredObject, _ request: DeleteRequest, among deletion: CollectionDeletion
   ) throws(APIStatus) -> ObjectTransaction? {
     guard let current = serving.view[listed.key], current.meta.uid == listed.meta.uid else {
       return nil
     }
-    // What this request has marked already has another version than it was to have.
+    // An object that this request has already marked for deletion has a new resourceVersion, so its
+    // preconditions are not checked again.
     if !current.meta.isBeingDeleted || listed.meta.isBeingDeleted {
       try check(request, current)
     }
     return try transaction([.delete(current, request.options(for: current))], manager: nil)
   }
 
-  private func select(by target: RequestTarget) throws(APIStatus) -> CollectionDeletion {
+  private func select(by target: APIRequestTarget) throws(APIStatus) -> CollectionDeletion {
     let options = try ListOptions(target, of: self.target.served, isWatch: false)
     let namespace = self.target.namespace
     let scope = ObjectScope(
@@ -95,34 +98,35 @@ extension WriteRequest {
     guard scope.selector.fields.hasCustomFields else {
       return CollectionDeletion(objects: found, revision: serving.revision)
     }
-    return CollectionDeletion(objects: [], unscreened: found[...], revision: serving.revision)
+    return CollectionDeletion(objects: [], unfiltered: found[...], revision: serving.revision)
   }
 
-  /// Keeps the objects whose custom fields are selected in the path's version. Returns a verdict
-  /// where a webhook has to be asked for that version, or has failed.
-  private func screen(
+  /// Filters the objects by their custom fields in the requested version. Returns a verdict if that
+  /// needs a webhook call or the call has failed.
+  private func filterByCustomFields(
     _ deletion: inout CollectionDeletion, _ exchange: inout Exchange
-  ) throws(APIStatus) -> Verdict? {
-    guard let custom = target.served.custom, !deletion.unscreened.isEmpty else { return nil }
+  ) throws(APIStatus) -> HandlerAction? {
+    guard let custom = target.served.custom, !deletion.unfiltered.isEmpty else { return nil }
     let options = try ListOptions(exchange.info.target, of: target.served, isWatch: false)
-    while !deletion.unscreened.isEmpty {
-      let batch = deletion.unscreened.prefix(Conversion.objectsMax)
+    while !deletion.unfiltered.isEmpty {
+      let batch = deletion.unfiltered.prefix(Conversion.objectsMax)
       var states = batch.compactMap(ObjectState.init)
-      let places = states.indices.filter { states[$0].needsWebhook(for: custom) }
-      if !places.isEmpty {
-        let asked = places.map { states[$0] }
-        let seed = exchange.id.number &+ UInt64(deletion.unscreened.count)
+      let indexes = states.indices.filter { states[$0].needsWebhook(for: custom) }
+      if !indexes.isEmpty {
+        let toConvert = indexes.map { states[$0] }
+        let seed = exchange.id.number &+ UInt64(deletion.unfiltered.count)
         let conversion =
           if let known = deletion.conversion.take() { known } else {
-            try Conversion(asked, to: custom, in: serving.view, seed: seed)
+            try Conversion(toConvert, to: custom, in: serving.view, seed: seed)
           }
-        guard let answer = exchange.answer(to: conversion.question) else {
+        guard let shellResponse = exchange.shellResponse(to: conversion.shellRequest) else {
           deletion.conversion = conversion
-          return .ask(conversion.question)
+          return .callShell(conversion.shellRequest)
         }
         do throws(APIStatus) {
-          for (place, state) in zip(places, try conversion.states(asked, in: answer)) {
-            states[place] = state
+          for (position, state) in zip(indexes, try conversion.states(toConvert, in: shellResponse))
+          {
+            states[position] = state
           }
         } catch {
           return .respond(error.response)
@@ -130,12 +134,12 @@ extension WriteRequest {
       }
       deletion.objects += zip(batch, states).filter { options.selector.fields.matchesCustom($1) }
         .map(\.0)
-      deletion.unscreened = deletion.unscreened.dropFirst(batch.count)
+      deletion.unfiltered = deletion.unfiltered.dropFirst(batch.count)
     }
     return nil
   }
 
-  /// What was there, as a list.
+  /// Returns the deleted objects as a list.
   private static func list(_ states: [ObjectState], _ kind: Kind, at revision: Int64) -> JSONObject
   {
     JSONObject([

@@ -8,7 +8,7 @@ import ReconcilerKit
 struct DeleteRequest: Equatable, Sendable {
   var isDryRun = false
   var options = DeleteOptions()
-  /// Preconditions.
+  /// The preconditions.
   var uid: String?
   var resourceVersion: String?
 
@@ -16,23 +16,23 @@ struct DeleteRequest: Equatable, Sendable {
     let body = exchange.request.body
     try RequestBody.checkLength(body)
     if body.isEmpty {
-      try self.init(Self.said(in: exchange.info.target))
+      try self.init(Self.queryOptions(in: exchange.info.target))
     } else {
       try self.init(Self.object(exchange.request))
     }
   }
 
-  /// Of an object such as an Eviction's `deleteOptions`.
-  init(_ said: JSONObject) throws(APIStatus) {
+  /// Parses a DeleteOptions object, such as an Eviction's `deleteOptions`.
+  init(_ json: JSONObject) throws(APIStatus) {
     var errors: [FieldError] = []
-    let dryRun = (said["dryRun"]?.array ?? []).compactMap(\.string)
+    let dryRun = (json["dryRun"]?.array ?? []).compactMap(\.string)
     isDryRun = !dryRun.isEmpty
     if let error = WriteOptions.dryRunError(dryRun) { errors.append(error) }
-    options.graceSeconds = said["gracePeriodSeconds"]?.int64
-    uid = said["preconditions"]?["uid"]?.string
-    resourceVersion = said["preconditions"]?["resourceVersion"]?.string
-    let orphans = said["orphanDependents"]?.bool
-    if let policy = said["propagationPolicy"]?.string {
+    options.gracePeriodSeconds = json["gracePeriodSeconds"]?.int64
+    uid = json["preconditions"]?["uid"]?.string
+    resourceVersion = json["preconditions"]?["resourceVersion"]?.string
+    let orphans = json["orphanDependents"]?.bool
+    if let policy = json["propagationPolicy"]?.string {
       if orphans != nil {
         errors.append(
           FieldError(
@@ -52,8 +52,9 @@ struct DeleteRequest: Equatable, Sendable {
     guard errors.isEmpty else { throw WriteOptions.invalid("DeleteOptions", errors) }
   }
 
-  /// Returns the options for one object. Where neither they nor the object name a propagation, the
-  /// two kinds that are older than Kubernetes' garbage collector leave their pods behind.
+  /// Returns the options for one object. If neither the options nor the object specify a
+  /// propagation policy, Jobs and ReplicationControllers, which predate the garbage collector,
+  /// orphan their pods.
   func options(for object: StoredObject) -> DeleteOptions {
     let kind = object.objectKey?.kind
     var options = options
@@ -80,8 +81,8 @@ struct DeleteRequest: Equatable, Sendable {
     return try reader.decode(request).object
   }
 
-  /// As the body would say it.
-  private static func said(in target: RequestTarget) throws(APIStatus) -> JSONObject {
+  /// Converts the query parameters to a DeleteOptions object.
+  private static func queryOptions(in target: APIRequestTarget) throws(APIStatus) -> JSONObject {
     var object = JSONObject()
     let dryRun = target.values(of: "dryRun")
     if !dryRun.isEmpty { object["dryRun"] = .strings(dryRun) }

@@ -1,11 +1,11 @@
 import JSON
 import Objects
 
-/// What a write is about: a collection, and mostly one object in it.
+/// The target of a write: a collection, and usually one object in it.
 struct WriteTarget: Equatable, Sendable {
-  /// As the path's version has it: bodies and answers are of this one.
+  /// The kind in the version of the path, which bodies and responses use.
   let served: Kind
-  /// As it is kept.
+  /// The kind in its storage version.
   let kind: Kind
   /// Empty for cluster-wide kinds, and for a collection across all namespaces.
   let namespace: String
@@ -19,24 +19,25 @@ struct WriteTarget: Equatable, Sendable {
     name = binding["metadata"]?["name"]?.string ?? ""
   }
 
-  /// Throws 404 for what is not kept, 405 for a path that does not take the verb.
+  /// Throws 404 for a resource that is not stored, and 405 for a path that does not support the
+  /// verb.
   init(_ info: RequestInfo) throws(APIStatus) {
-    guard let asked = info.resource, let resource = asked.resource,
-      let kind = resource.keptKind
+    guard let requested = info.resource, let resource = requested.resource,
+      let kind = resource.storedKind
     else { throw .noSuchPath }
     served = resource.kind
     self.kind = kind
-    (namespace, name) = (asked.namespace, asked.name)
+    (namespace, name) = (requested.namespace, requested.name)
     guard kind.isNamespaced || namespace.isEmpty else { throw .noSuchPath }
-    if asked.subresource.isEmpty {
-      try Self.check(info.verb, of: resource, asked)
+    if requested.subresource.isEmpty {
+      try Self.check(info.verb, of: resource, requested)
     } else {
       guard !name.isEmpty, !kind.isNamespaced || !namespace.isEmpty else { throw .noSuchPath }
     }
   }
 
   private static func check(
-    _ verb: RequestInfo.Verb, of resource: Resource, _ asked: RequestInfo.ResourceRequest
+    _ verb: RequestInfo.Verb, of resource: Resource, _ requested: RequestInfo.ResourceRequest
   ) throws(APIStatus) {
     let needsName: Bool
     switch verb {
@@ -44,19 +45,21 @@ struct WriteTarget: Equatable, Sendable {
     case .create, .deletecollection, .get, .list, .watch, .post, .put, .head, .options:
       needsName = false
     }
-    let isWhole = !resource.kind.isNamespaced || !asked.namespace.isEmpty
-    if !isWhole && !asked.name.isEmpty { throw .noSuchPath }
-    guard isWhole, needsName != asked.name.isEmpty, resource.verbs.contains(verb.rawValue) else {
+    let hasRequiredNamespace = !resource.kind.isNamespaced || !requested.namespace.isEmpty
+    if !hasRequiredNamespace && !requested.name.isEmpty { throw .noSuchPath }
+    guard hasRequiredNamespace, needsName != requested.name.isEmpty,
+      resource.verbs.contains(verb.rawValue)
+    else {
       throw .methodNotAllowed
     }
   }
 
-  /// For a path that names an object.
+  /// The object's key. The path must name an object.
   var key: ObjectKey { ObjectKey(kind, namespace: namespace, name: name) }
 }
 
 extension APIStatus {
-  /// A path that is served, by other methods.
+  /// The error for a path that is served, but not with this method.
   static let methodNotAllowed = APIStatus(
     405, "MethodNotAllowed", "the server does not allow this method on the requested resource",
     Details())

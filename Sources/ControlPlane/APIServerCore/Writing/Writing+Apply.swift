@@ -9,7 +9,7 @@ import Schemas
 extension WriteRequest {
   mutating func apply(
     _ exchange: inout Exchange, _ aspect: ObjectAspect
-  ) throws(APIStatus) -> Verdict {
+  ) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange, isApply: true)
     var configuration = try Self.configuration(&exchange, options)
     let manager = FieldManager(
@@ -17,7 +17,7 @@ extension WriteRequest {
       subresource: aspect.rawValue)
     // A conversion would read a value of the wrong type as zero or as absent.
     if aspect == .scale || target.served.apiVersion != target.kind.apiVersion {
-      try configuration.checkTypes(of: aspect.served(target))
+      try configuration.checkTypes(of: aspect.bodyKind(target))
     }
     if target.served.apiVersion != target.kind.apiVersion {
       configuration = KindVersion.stored(configuration, of: target.kind)
@@ -31,7 +31,7 @@ extension WriteRequest {
     } catch {
       throw APIStatus(error)
     }
-    try placeInNamespace(&merged)
+    try ensureNamespace(&merged)
     try checkName(merged)
     try checkNulls(merged, aspect)
     guard let current else {
@@ -65,8 +65,10 @@ extension WriteRequest {
   private mutating func createByApply(
     _ exchange: Exchange, _ options: WriteOptions, _ aspect: ObjectAspect, _ object: JSONObject,
     _ manager: FieldManager
-  ) throws(APIStatus) -> Verdict {
-    guard aspect == .whole else { throw APIStatus(.notFound(target.kind, name: target.name)) }
+  ) throws(APIStatus) -> HandlerAction {
+    guard aspect == .mainResource else {
+      throw APIStatus(.notFound(target.kind, name: target.name))
+    }
     if let uid = object["metadata"]?["uid"]?.string, !uid.isEmpty {
       throw APIStatus(
         .conflict(
@@ -75,14 +77,15 @@ extension WriteRequest {
             + "and no existing object was found"))
     }
     try checkMayCreate(exchange)
-    // A manifest that was saved from another cluster has that cluster's version.
+    // A manifest that was saved from another cluster has that cluster's resourceVersion.
     var object = object
     object.edit("metadata") { $0["resourceVersion"] = nil }
     let transaction = try transaction([creation(of: object, exchange)], manager: manager)
-    return try verdict(exchange, transaction, isDryRun: options.isDryRun, .whole, .created)
+    return try verdict(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
   }
 
-  /// The body as it is: which fields it has is what apply is about. It is YAML, and so may be JSON.
+  /// Parses the body without normalizing it, because apply depends on exactly which fields it has.
+  /// The body is YAML or JSON.
   private static func configuration(
     _ exchange: inout Exchange, _ options: WriteOptions
   ) throws(APIStatus) -> JSONObject {
@@ -95,7 +98,7 @@ extension WriteRequest {
           return object
         }
       } catch {
-        // YAML's reader tells what is wrong.
+        // The YAML parser below reports the error.
       }
     }
     let documents: [YAMLDocument]
@@ -128,21 +131,24 @@ extension JSONValue {
   /// Returns the path of the first null outside object metadata that `normalized` does not have.
   fileprivate func firstNull(droppedFrom normalized: JSONValue) -> String? {
     for member in object?.members ?? [] where member.name != "metadata" {
-      if let kept = normalized[member.name] {
-        if let rest = member.value.firstNull(droppedFrom: kept) { return ".\(member.name)\(rest)" }
+      if let normalizedValue = normalized[member.name] {
+        if let rest = member.value.firstNull(droppedFrom: normalizedValue) {
+          return ".\(member.name)\(rest)"
+        }
       } else if member.value.isNull {
         return ".\(member.name)"
       }
     }
-    for (index, (element, kept)) in zip(array ?? [], normalized.array ?? []).enumerated() {
-      if let rest = element.firstNull(droppedFrom: kept) { return "[\(index)]\(rest)" }
+    for (index, (element, normalizedValue)) in zip(array ?? [], normalized.array ?? []).enumerated()
+    {
+      if let rest = element.firstNull(droppedFrom: normalizedValue) { return "[\(index)]\(rest)" }
     }
     return nil
   }
 }
 
 extension Scale {
-  /// What a Scale says of the object itself.
+  /// Converts an applied Scale to an apply configuration for the scaled object.
   fileprivate static func configuration(
     _ scale: JSONObject, _ kind: Kind
   ) throws(APIStatus) -> JSONObject {
@@ -155,7 +161,7 @@ extension Scale {
     }
     let replicas = scale["spec"]?["replicas"]?.int64 ?? 0
     try checkReplicas(replicas, name: scale["metadata"]?["name"]?.string ?? "")
-    // It names the object, and changes nothing else of its metadata.
+    // Only the identifying metadata is copied.
     let meta = (scale["metadata"]?.object?.members ?? []).filter {
       ["name", "namespace", "resourceVersion", "uid"].contains($0.name)
     }
@@ -164,7 +170,7 @@ extension Scale {
       .init(name: "kind", value: .string(kind.name)),
       .init(name: "metadata", value: .object(JSONObject(meta))),
     ])
-    if scale["spec"]?["replicas"] != nil { wantedPath(kind).set(.number(replicas), in: &object) }
+    if scale["spec"]?["replicas"] != nil { desiredPath(kind).set(.number(replicas), in: &object) }
     return object
   }
 }
@@ -173,7 +179,7 @@ extension APIStatus {
   init(_ failure: ApplyFailure) {
     switch failure {
     case .badRequest(let text): self = .badRequest(text)
-    case .untyped(let text): self.init(500, "", text)
+    case .typeMismatch(let text): self.init(500, "", text)
     case .conflicts(let conflicts):
       self.init(409, "Conflict", failure.message, Details())
       details?.causes = conflicts.map {

@@ -7,7 +7,7 @@ import ReconcilerKit
 import Registry
 import Schemas
 
-/// The history as one request sees it: the selected objects, as far as the user may read them.
+/// Reads the history for one request: the selected objects that the user may read.
 final class HistoryReader {
   typealias Entry = HistoryIndex.Entry
 
@@ -24,7 +24,7 @@ final class HistoryReader {
   private var objectKeys: [Int32: ObjectKey?] = [:]
   private(set) var bytesRead = 0
 
-  /// A response is built in memory, so a request that needs more is refused.
+  /// A response is built in memory, so a request that needs more is rejected.
   private static let responseBytesMax = 64 << 20
 
   init(_ request: HistoryRequest, of log: HistoryLog, purges: [Bytes: Purge], now: WallTime) throws
@@ -51,8 +51,8 @@ final class HistoryReader {
   private static func kind(named text: String, _ request: HistoryRequest, _ index: HistoryIndex)
     throws -> Kind
   {
-    if let kind = request.view.types.table.resource(named: text)?.keptKind {
-      guard DeclaredContent.unrecordedPlurals.contains(Bytes(kind.folder)) else { return kind }
+    if let kind = request.view.types.table.resource(named: text)?.storedKind {
+      guard DeclaredContent.unrecordedPlurals.contains(Bytes(kind.directory)) else { return kind }
       throw APIStatus.badRequest(
         "\(kind.plural) have no history, because users do not declare them")
     }
@@ -153,7 +153,7 @@ final class HistoryReader {
     return previous.operation != .remove && mayRead(previous) ? previous : nil
   }
 
-  /// Whether an entry stands for a change. What a list found is one only after an unfilled gap.
+  /// Whether an entry represents a change. An entry from a list does so only after an unfilled gap.
   func isChange(_ entry: Entry) -> Bool {
     !entry.isObserved
       || !isStatusUpdate(entry)
@@ -181,7 +181,7 @@ final class HistoryReader {
 
   /// Returns a name as kubectl accepts it, such as `deployment.apps/web`.
   func reference(to key: ObjectKey) -> String {
-    let kind = key.kind.isCustom ? request.view.types[key.kind]?.kept : key.kind
+    let kind = key.kind.isCustom ? request.view.types[key.kind]?.storageKind : key.kind
     return "\(kind?.printedName ?? key.kind.qualifiedPlural)/\(key.name)"
   }
 

@@ -1,36 +1,36 @@
 import Base
 
-/// A set of an Indexed Job's indexes. Its text is `0,2-4`.
+/// A set of an Indexed Job's indexes, written as `0,2-4`.
 public struct JobIndexes: Equatable, Sendable {
-  /// They ascend, none is empty and no two touch.
+  /// The ranges are sorted, non-empty and not adjacent.
   private var ranges: [Range<Int64>] = []
 
-  public struct Problem: Error {
+  public struct ParseError: Error {
     let text: String
   }
 
   public init() {}
 
-  /// Reads indexes that ascend and lie below `completions`. Complains in Kubernetes' words.
-  public init(_ text: String, completions: Int64) throws(Problem) {
+  /// Parses ascending indexes below `completions`. Errors have Kubernetes' messages.
+  public init(_ text: String, completions: Int64) throws(ParseError) {
     guard !text.isEmpty else { return }
     for interval in text.split(byte: ",", omittingEmptySubsequences: false) {
       let limits = interval.split(byte: "-", omittingEmptySubsequences: false)
       guard limits.count <= 2 else {
-        throw Problem(
+        throw ParseError(
           text: "the fragment \(GoText.quoted(String(interval))) violates the requirement that an "
             + "index interval can have at most two parts separated by '-'")
       }
       let low = try Self.index(limits[0], completions)
       let high = limits.count == 2 ? try Self.index(limits[1], completions) : low
-      if limits.count == 2 { try Self.grows(low, high) }
-      if let last = ranges.last { try Self.grows(last.upperBound - 1, low) }
+      if limits.count == 2 { try Self.checkIncreasing(low, high) }
+      if let last = ranges.last { try Self.checkIncreasing(last.upperBound - 1, low) }
       append(low..<high + 1)
     }
   }
 
-  /// Reads what a stored Job says, without the indexes that the Job has shrunk away from. A text
-  /// that makes no sense holds none.
+  /// Parses the indexes of a stored Job, dropping those at or above `completions`. Invalid text
+  /// gives an empty set.
   public init(stored text: String?, completions: Int64) {
     do { try self.init(text ?? "", completions: .max) } catch { self.init() }
     ranges = ranges.map { $0.clamped(to: 0..<max(0, completions)) }.filter { !$0.isEmpty }
@@ -38,7 +38,8 @@ public struct JobIndexes: Equatable, Sendable {
 
   public var count: Int64 { ranges.reduce(0) { $0 + Int64($1.count) } }
 
-  /// Only three or more in a row are written as a range, as Kubernetes does.
+  /// The text form. As in Kubernetes, only three or more consecutive indexes are written as a
+  /// range.
   public var text: String {
     ranges.map { range in
       let (first, last) = (range.lowerBound, range.upperBound - 1)
@@ -58,12 +59,12 @@ public struct JobIndexes: Equatable, Sendable {
 
   public func union(_ other: JobIndexes) -> JobIndexes { adding(ranges: other.ranges) }
 
-  /// Adds indexes in any order. Each must lie below some number of completions.
+  /// Adds indexes in any order. Each must be below some completion count.
   public func adding(_ indexes: [Int64]) -> JobIndexes {
     adding(ranges: indexes.map { $0..<$0 + 1 })
   }
 
-  /// Gives the lowest indexes below `completions` that are not in the set, `count` at most.
+  /// Returns up to `count` of the lowest indexes below `completions` that are not in the set.
   public func firstMissing(_ count: Int, completions: Int64) -> [Int64] {
     var missing: [Int64] = []
     var next: Int64 = 0
@@ -83,7 +84,7 @@ public struct JobIndexes: Equatable, Sendable {
     return sum
   }
 
-  /// The range must not begin before the last one does.
+  /// The range must not start before the last range.
   private mutating func append(_ range: Range<Int64>) {
     guard let last = ranges.last, range.lowerBound <= last.upperBound else {
       return ranges.append(range)
@@ -91,17 +92,17 @@ public struct JobIndexes: Equatable, Sendable {
     ranges[ranges.count - 1] = last.lowerBound..<max(last.upperBound, range.upperBound)
   }
 
-  private static func grows(_ previous: Int64, _ current: Int64) throws(Problem) {
+  private static func checkIncreasing(_ previous: Int64, _ current: Int64) throws(ParseError) {
     guard previous >= current else { return }
-    throw Problem(text: "non-increasing order, previous: \(previous), current: \(current)")
+    throw ParseError(text: "non-increasing order, previous: \(previous), current: \(current)")
   }
 
-  private static func index(_ text: Substring, _ completions: Int64) throws(Problem) -> Int64 {
+  private static func index(_ text: Substring, _ completions: Int64) throws(ParseError) -> Int64 {
     let quoted = GoText.quoted(String(text))
     guard let number = Int64(text), number >= 0 else {
-      throw Problem(text: "cannot convert string to integer for index: \(quoted)")
+      throw ParseError(text: "cannot convert string to integer for index: \(quoted)")
     }
-    guard number < completions else { throw Problem(text: "too large index: \(quoted)") }
+    guard number < completions else { throw ParseError(text: "too large index: \(quoted)") }
     return number
   }
 }

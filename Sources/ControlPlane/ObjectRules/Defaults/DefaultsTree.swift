@@ -1,11 +1,11 @@
 import Base
 import JSON
 
-/// Rows of defaults, as a tree that is walked along an object once.
+/// A table of defaults, stored as a tree so that an object is traversed once.
 ///
-/// A row is a path, a sign and a value: `containers[].imagePullPolicy = "Always"`. It counts where
-/// what holds the field is there and the field is absent, null or an empty text. With `~` for the
-/// sign a zero counts as absent too (fields that are no pointers in Kubernetes' types).
+/// A row is a path, an operator and a value: `containers[].imagePullPolicy = "Always"`. It applies
+/// if the field's parent exists and the field is absent, null or an empty string. With the operator
+/// `~`, zero also counts as absent (for fields that are not pointers in Kubernetes' types).
 struct DefaultsTree: Sendable {
   private var entries: [Entry] = []
 
@@ -14,10 +14,10 @@ struct DefaultsTree: Sendable {
     let isList: Bool
     var value: JSONValue?
     var zeroIsAbsent = false
-    var below = DefaultsTree()
+    var children = DefaultsTree()
   }
 
-  /// A row that cannot be read is a programmer error.
+  /// An invalid row is a programmer error.
   @inline(never)
   init(_ rows: String) {
     for row in rows.split(byte: "\n") {
@@ -40,22 +40,23 @@ struct DefaultsTree: Sendable {
     guard let first = path.first else { return }
     let isList = first.hasSuffix("[]")
     let name = String(isList ? first.dropLast(2) : first)
-    var place = entries.firstIndex { $0.name == name && $0.isList == isList }
-    if place == nil {
+    var position = entries.firstIndex { $0.name == name && $0.isList == isList }
+    if position == nil {
       entries.append(Entry(name: name, isList: isList))
-      place = entries.count - 1
+      position = entries.count - 1
     }
-    guard let place else { return }
+    guard let position else { return }
     if path.count == 1 {
-      precondition(entries[place].value == nil, "two rows for one path")
-      entries[place].value = value
-      entries[place].zeroIsAbsent = zeroIsAbsent
+      precondition(entries[position].value == nil, "two rows for one path")
+      entries[position].value = value
+      entries[position].zeroIsAbsent = zeroIsAbsent
     } else {
-      entries[place].below.insert(path.dropFirst(), value, zeroIsAbsent: zeroIsAbsent)
+      entries[position].children.insert(path.dropFirst(), value, zeroIsAbsent: zeroIsAbsent)
     }
   }
 
-  /// Adds what is absent; true where something was. An object that has everything is only read.
+  /// Sets the missing fields, and returns whether there were any. An object that needs no defaults
+  /// is not copied.
   @discardableResult
   func apply(to object: inout JSONObject) -> Bool {
     var isChanged = false
@@ -65,14 +66,14 @@ struct DefaultsTree: Sendable {
         object[entry.name] = value
         isChanged = true
       }
-      guard !entry.below.entries.isEmpty else { continue }
+      guard !entry.children.entries.isEmpty else { continue }
       if entry.isList {
-        if let elements = entry.below.applied(toEach: present) {
+        if let elements = entry.children.applied(toEach: present) {
           object[entry.name] = .array(elements)
           isChanged = true
         }
       } else if case .object(var nested)? = entry.value == nil ? present : object[entry.name],
-        entry.below.apply(to: &nested)
+        entry.children.apply(to: &nested)
       {
         object[entry.name] = .object(nested)
         isChanged = true
@@ -81,14 +82,14 @@ struct DefaultsTree: Sendable {
     return isChanged
   }
 
-  /// The elements of a list with what was absent; nil where nothing was.
+  /// Returns the elements of a list with defaults applied, or nil if none changed.
   private func applied(toEach list: JSONValue?) -> [JSONValue]? {
     guard case .array(let elements)? = list else { return nil }
     var changed: [JSONValue]?
-    for (place, element) in elements.enumerated() {
+    for (position, element) in elements.enumerated() {
       guard case .object(var nested) = element, apply(to: &nested) else { continue }
       changed = changed ?? elements
-      changed?[place] = .object(nested)
+      changed?[position] = .object(nested)
     }
     return changed
   }

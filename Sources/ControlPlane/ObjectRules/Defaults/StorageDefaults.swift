@@ -3,7 +3,7 @@ public import JSON
 import Objects
 public import ReconcilerKit
 
-/// Rows of storage.
+/// The constant defaults of the storage kinds.
 extension DefaultRows {
   static let persistentVolumeClaim = DefaultsTree(
     """
@@ -48,7 +48,7 @@ extension DefaultRows {
     """)
 }
 
-/// The defaults of storage that depend on other fields.
+/// The storage defaults that depend on other fields.
 extension Defaults {
   static func persistentVolumeClaim(_ object: inout JSONObject) {
     DefaultRows.persistentVolumeClaim.apply(to: &object)
@@ -69,7 +69,7 @@ extension Defaults {
   /// neither a claim nor a snapshot, it is dropped, as in Kubernetes.
   private static func claimSources(_ spec: inout JSONObject) -> Bool {
     let before = (spec["dataSource"], spec["dataSourceRef"])
-    if let source = before.0?.object, before.1?.object == nil, !isKept(source) {
+    if let source = before.0?.object, before.1?.object == nil, !isSupportedSource(source) {
       spec["dataSource"] = nil
     }
     for field in ["dataSource", "dataSourceRef"] {
@@ -87,7 +87,7 @@ extension Defaults {
     return before.0 != spec["dataSource"] || before.1 != spec["dataSourceRef"]
   }
 
-  private static func isKept(_ source: JSONObject) -> Bool {
+  private static func isSupportedSource(_ source: JSONObject) -> Bool {
     let kind = source["kind"]?.string ?? ""
     switch source["apiGroup"]?.string ?? "" {
     case "": return kind == "PersistentVolumeClaim"
@@ -104,10 +104,11 @@ extension Defaults {
   }
 }
 
-/// What is given to new storage only.
-extension Admission {
-  /// A new claim that names no class, not even an empty one, gets the default class.
-  static func defaultClass(_ claim: inout JSONObject, _ view: ClusterView) -> Rejection? {
+/// Admission of new storage objects.
+extension BuiltInAdmission {
+  /// Sets the default class on a new claim that specifies no class. An empty class counts as
+  /// specified.
+  static func setDefaultStorageClass(_ claim: inout JSONObject, _ view: ClusterView) -> Rejection? {
     let annotation = "storage-class"
     let named = claim["metadata"]?["annotations"]?["volume.beta.kubernetes.io/\(annotation)"]
     guard claim["spec"]?["storageClassName"]?.string == nil, named?.string == nil else {
@@ -119,8 +120,10 @@ extension Admission {
     return nil
   }
 
-  /// Of new claims and volumes: they stay while something uses them (StorageObjectInUseProtection).
-  static func protect(_ object: inout JSONObject, by finalizer: String) -> Rejection? {
+  /// Adds the finalizer that keeps a claim or a volume while it is in use
+  /// (StorageObjectInUseProtection).
+  static func addProtectionFinalizer(_ object: inout JSONObject, by finalizer: String) -> Rejection?
+  {
     object.edit("metadata") { meta in
       let finalizers = meta["finalizers"]?.array ?? []
       if !finalizers.contains(.string(finalizer)) {
@@ -131,10 +134,10 @@ extension Admission {
   }
 }
 
-/// Admission of claims that want more (plugin PersistentVolumeClaimResize).
-public enum ClaimGrowth {
-  /// Why a claim may not grow; nil for one that may, or does not want to.
-  public static func complaint(
+/// Admission of claim expansion (plugin PersistentVolumeClaimResize).
+public enum ClaimResizeAdmission {
+  /// Returns why a claim may not be expanded, or nil if it may be or its size does not increase.
+  public static func rejectionReason(
     _ claim: JSONObject, replacing old: JSONObject, in view: ClusterView
   ) -> String? {
     func size(_ claim: JSONObject) -> Quantity {

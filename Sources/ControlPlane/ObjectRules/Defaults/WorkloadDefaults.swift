@@ -2,7 +2,7 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Rows of what runs, beside Deployments and ReplicaSets.
+/// The constant defaults of the workload kinds other than Deployments and ReplicaSets.
 extension DefaultRows {
   private static let template = """
     spec.template = {}
@@ -95,7 +95,7 @@ extension DefaultRows {
     """)
 }
 
-/// The defaults of what runs that depend on other fields.
+/// The workload defaults that depend on other fields.
 extension Defaults {
   static func daemonSet(_ object: inout JSONObject) {
     DefaultRows.daemonSet.apply(to: &object)
@@ -123,7 +123,7 @@ extension Defaults {
     }
   }
 
-  /// A controller selects what its template's labels say, and bears them itself.
+  /// A ReplicationController's selector and labels default to its template's labels.
   static func replicationController(_ object: inout JSONObject) {
     DefaultRows.replicationController.apply(to: &object)
     let labels = object["spec"]?["template"]?["metadata"]?["labels"]
@@ -154,7 +154,7 @@ extension Defaults {
     template(of: &object)
   }
 
-  /// One pod, unless it is said how many or how many at once.
+  /// Sets the default counts. Without `completions` and `parallelism`, a Job runs one pod.
   private static func jobCounts(_ spec: inout JSONObject) {
     if spec["parallelism"]?.int64 == nil {
       if spec["completions"]?.int64 == nil { spec["completions"] = 1 }
@@ -188,8 +188,8 @@ extension Defaults {
         isChanged = true
       }
       let isFilled = edit("behavior", of: &spec) { behavior in
-        let isUp = rules("scaleUp", of: &behavior, upward)
-        return rules("scaleDown", of: &behavior, downward) || isUp
+        let isUp = rules("scaleUp", of: &behavior, scaleUpDefaults)
+        return rules("scaleDown", of: &behavior, scaleDownDefaults) || isUp
       }
       return isFilled || isChanged
     }
@@ -202,7 +202,7 @@ extension Defaults {
     ]
   ]
 
-  private static let upward: JSONObject = JSONObject([
+  private static let scaleUpDefaults: JSONObject = JSONObject([
     .init(name: "stabilizationWindowSeconds", value: 0), .init(name: "selectPolicy", value: "Max"),
     .init(
       name: "policies",
@@ -212,18 +212,18 @@ extension Defaults {
       ]),
   ])
 
-  private static let downward: JSONObject = JSONObject([
+  private static let scaleDownDefaults: JSONObject = JSONObject([
     .init(name: "selectPolicy", value: "Max"),
     .init(
       name: "policies", value: [["type": "Percent", "value": 100, "periodSeconds": 15]]),
   ])
 
-  /// Rules that say something have the rest by default.
+  /// Fills in the missing fields of the scaling rules for one direction.
   private static func rules(
-    _ field: String, of behavior: inout JSONObject, _ absent: JSONObject
+    _ field: String, of behavior: inout JSONObject, _ defaults: JSONObject
   ) -> Bool {
     var rules = behavior[field]?.object ?? JSONObject()
-    for member in absent.members where rules[member.name] == nil || rules[member.name] == .null {
+    for member in defaults.members where rules[member.name] == nil || rules[member.name] == .null {
       rules[member.name] = member.value
     }
     guard behavior[field]?.object != rules else { return false }
@@ -232,20 +232,20 @@ extension Defaults {
   }
 }
 
-/// What is given to new objects only.
-extension Admission {
+/// Admission of workloads.
+extension BuiltInAdmission {
   private static let templateGeneration = "deprecated.daemonset.template.generation"
 
-  /// Of a new daemon set: which template its pods are of, as clients before apps/v1 ask for it.
-  static func newDaemonSet(_ object: inout JSONObject) -> Rejection? {
+  /// Sets the template generation annotation of a new DaemonSet, which clients before apps/v1 read.
+  static func admitNewDaemonSet(_ object: inout JSONObject) -> Rejection? {
     object.edit("metadata") { meta in
       meta.edit("annotations") { $0[templateGeneration] = "1" }
     }
     return nil
   }
 
-  /// Another template has the next number.
-  static func changedDaemonSet(_ object: inout JSONObject, _ old: JSONObject) {
+  /// Increments the template generation if the template has changed.
+  static func admitDaemonSetUpdate(_ object: inout JSONObject, _ old: JSONObject) {
     let path = old["metadata"]?["annotations"]?[templateGeneration]?.string
     let number = path.flatMap { Int64($0) } ?? 1
     let isChanged = object["spec"]?["template"] != old["spec"]?["template"]
@@ -255,8 +255,9 @@ extension Admission {
     }
   }
 
-  /// Of a new job: it selects its pods by its uid, unless its writer takes care of it.
-  static func newJob(_ job: inout JSONObject) {
+  /// Generates a new Job's selector and template labels from its UID, unless `manualSelector` is
+  /// set.
+  static func generateJobSelector(_ job: inout JSONObject) {
     let uid = job["metadata"]?["uid"] ?? ""
     let name = job["metadata"]?["name"] ?? ""
     let isManual = job["spec"]?["manualSelector"]?.bool == true
@@ -276,7 +277,7 @@ extension Admission {
         }
       }
     }
-    // A name that makes no label is refused for its template.
+    // A name that is too long for a label is rejected by the template's validation.
     let labels = job["spec"]?["template"]?["metadata"]?["labels"]
     if let labels, labels.object?.isEmpty == false, (name.string ?? "").utf8.count <= 63,
       job["metadata"]?["labels"]?.object?.isEmpty ?? true

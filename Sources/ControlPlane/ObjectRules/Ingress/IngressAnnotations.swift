@@ -5,11 +5,11 @@ public import ReconcilerKit
 /// The annotations of an Ingress or its Service that were written for other controllers.
 public struct IngressAnnotations {
   public let nginx: NginxAnnotations
-  /// Whether one of them forbids plain HTTP.
+  /// Whether any annotation forbids plain HTTP.
   public private(set) var requiresHTTPS = false
-  /// The names of those that have no effect and do not restrict access.
+  /// The annotations that have no effect and do not restrict access.
   public private(set) var ignored: [String] = []
-  /// The names of those that may restrict access and that Keelson cannot enforce.
+  /// The annotations that may restrict access and that Keelson cannot enforce.
   private var unenforced: [String] = []
 
   private static let domains = [
@@ -18,8 +18,9 @@ public struct IngressAnnotations {
     "ingress.pomerium.io", "haproxy.router.openshift.io", "higress.io", "zalando.org",
     "ingress.cilium.io", "ingress.appscode.com", "bunkerweb.io", "k8s.ngrok.com",
   ]
-  /// Parts of names that restrict access. Snippets, middlewares and plugins can contain any rule.
-  private static let restrictingWords = [
+  /// Substrings of the names of annotations that restrict access. Snippets, middlewares and plugins
+  /// can contain any rule.
+  private static let restrictingKeywords = [
     "auth", "jwt", "oidc", "whitelist", "allowlist", "allow-list", "allowed_", "blacklist",
     "blocklist", "denylist", "deny-list", "source-range", "cidrs", "security-group", "client-ca",
     "tls.options", "ssl-passthrough", "ssl-ciphers", "tls-minimum", "modsecurity", "owasp", "waf",
@@ -71,12 +72,12 @@ public struct IngressAnnotations {
       let entryPoints = value.filter { $0 != " " }.split(byte: ",")
       return !entryPoints.contains { ["web", "websecure", "http", "https"].contains($0) }
     default:
-      return name.hasPrefix("headers.") || restrictingWords.contains { name.contains(bytes: $0) }
+      return name.hasPrefix("headers.") || restrictingKeywords.contains { name.contains(bytes: $0) }
     }
   }
 
   /// The reason why the Ingress must not be served, if there is one.
-  public var refusal: String? {
+  public var rejectionReason: String? {
     if nginx.isCanary {
       return "canary Ingresses are not supported; use the weights of an HTTPRoute"
     }
@@ -90,11 +91,12 @@ public struct IngressAnnotations {
 
   /// The warning for a client that writes an Ingress with an unusable annotation.
   public static func warning(for ingress: JSONObject, in view: ClusterView) -> String? {
-    guard IngressClasses.find(for: ingress, in: view).map(IngressClasses.isOwn) == true else {
+    guard IngressClasses.find(for: ingress, in: view).map(IngressClasses.isKeelsonClass) == true
+    else {
       return nil
     }
     let annotations = Self(of: ingress)
-    return annotations.refusal.map { "this Ingress is not served: \($0)" }
+    return annotations.rejectionReason.map { "this Ingress is not served: \($0)" }
       ?? annotations.nginx.errors.first.map { "\($0); the annotation is ignored" }
   }
 }

@@ -4,7 +4,7 @@ import ReconcilerKit
 
 /// Admission of new pods by the classes that they name (plugins Priority and RuntimeClass).
 public enum PodClasses {
-  /// The classes that every cluster has, also before they are kept.
+  /// The built-in priority classes, which are valid even before they are stored.
   public static let system: [(name: String, value: Int64, description: String)] = [
     (
       "system-cluster-critical", 2_000_000_000,
@@ -19,7 +19,7 @@ public enum PodClasses {
 
   // MARK: - Priority
 
-  /// Sets the pod's priority, and whether others make room for it, by its class or the default one.
+  /// Sets the pod's priority and preemption policy from its class or the default class.
   static func setPriority(_ pod: inout JSONObject, in view: ClusterView) -> Rejection? {
     let podName = pod["metadata"]?["name"]?.string ?? ""
     let spec = pod["spec"]?.object ?? JSONObject()
@@ -61,7 +61,8 @@ public enum PodClasses {
     return nil
   }
 
-  /// Of several the one with the lowest value (getDefaultPriorityClass).
+  /// Returns the default class. If there are several, the one with the lowest value applies
+  /// (getDefaultPriorityClass).
   private static func defaultClass(in view: ClusterView) -> StoredObject? {
     view.objects(.priorityClass).filter { $0.json["globalDefault"]?.bool == true }
       .min { ($0.json["value"]?.int64 ?? 0) < ($1.json["value"]?.int64 ?? 0) }
@@ -69,31 +70,31 @@ public enum PodClasses {
 
   // MARK: - RuntimeClass
 
-  /// What the class adds: its overhead, and the nodes that have its handler.
+  /// Applies the pod's RuntimeClass: its overhead, node selector and tolerations.
   static func setRuntime(_ pod: inout JSONObject, in view: ClusterView) -> Rejection? {
     let podName = pod["metadata"]?["name"]?.string ?? ""
-    func refused(_ reason: String) -> Rejection {
+    func rejection(_ reason: String) -> Rejection {
       .forbidden(.pod, name: podName, reason: "pod rejected: \(reason)")
     }
     guard let name = pod["spec"]?["runtimeClassName"]?.string, !name.isEmpty else {
       return pod["spec"]?["overhead"]?.object?.isEmpty == false
-        ? refused("Pod Overhead set without corresponding RuntimeClass defined Overhead") : nil
+        ? rejection("Pod Overhead set without corresponding RuntimeClass defined Overhead") : nil
     }
     guard let found = view[ObjectKey(.runtimeClass, name: name)] else {
-      return refused("RuntimeClass \"\(name)\" not found")
+      return rejection("RuntimeClass \"\(name)\" not found")
     }
     let overhead = found.json["overhead"]?["podFixed"]
     if let given = pod["spec"]?["overhead"], given.object?.isEmpty == false,
       ResourceSums(given) != ResourceSums(overhead)
     {
-      return refused("Pod's Overhead doesn't match RuntimeClass's defined Overhead")
+      return rejection("Pod's Overhead doesn't match RuntimeClass's defined Overhead")
     }
     let selector = found.json["scheduling"]?["nodeSelector"]?.object?.members ?? []
-    let clashes = selector.contains { member in
+    let hasConflict = selector.contains { member in
       pod["spec"]?["nodeSelector"]?[member.name].map { $0 != member.value } ?? false
     }
-    if clashes {
-      return refused("conflict: runtimeClass.scheduling.nodeSelector conflicts with pod")
+    if hasConflict {
+      return rejection("conflict: runtimeClass.scheduling.nodeSelector conflicts with pod")
     }
     let tolerations = found.json["scheduling"]?["tolerations"]?.array ?? []
     pod.edit("spec") { spec in

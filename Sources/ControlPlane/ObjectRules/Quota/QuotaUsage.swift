@@ -1,20 +1,20 @@
 import JSON
 import Objects
 
-/// What one object uses of a quota (pkg/quota/v1 evaluators).
+/// Computes the quota usage of one object (pkg/quota/v1 evaluators).
 enum QuotaUsage {
-  /// Kinds that quotas knew by a name of their own before there was `count/`.
+  /// The kinds that have a legacy quota name from before `count/`.
   private static let namedKinds: Set<String> = [
     "configmaps", "persistentvolumeclaims", "replicationcontrollers", "resourcequotas", "secrets",
     "services",
   ]
 
-  /// What counts objects of a kind whatever they are: `count/deployments.apps`.
+  /// Returns the name of the object count resource for a kind, such as `count/deployments.apps`.
   static func count(of kind: Kind) -> String {
     kind.group.isEmpty ? "count/\(kind.plural)" : "count/\(kind.plural).\(kind.group)"
   }
 
-  /// Nothing counts events: they go by themselves.
+  /// Whether quotas count this kind. Events are not counted, because they expire.
   static func counts(_ kind: Kind) -> Bool { kind.isNamespaced && kind != .event }
 
   static func of(_ object: JSONObject, _ kind: Kind) -> ResourceSums {
@@ -32,14 +32,14 @@ enum QuotaUsage {
     return sums
   }
 
-  /// A pod that has ended uses nothing but its name.
+  /// Adds a pod's usage. A terminated pod counts only as an object.
   private static func addPod(_ object: JSONObject, to sums: inout ResourceSums) {
     let phase = object["status"]?["phase"]?.string
     guard phase != "Succeeded", phase != "Failed" else { return }
     sums["pods"] = Quantity(1)
-    let asked = PodSums(object["spec"])
-    for name in asked.requests.names {
-      guard let amount = asked.requests[name] else { continue }
+    let requested = PodSums(object["spec"])
+    for name in requested.requests.names {
+      guard let amount = requested.requests[name] else { continue }
       if ["cpu", "memory", "ephemeral-storage"].contains(name) || ResourceNames.isHugePages(name) {
         sums[name] = amount
         sums["requests.\(name)"] = amount
@@ -48,7 +48,7 @@ enum QuotaUsage {
       }
     }
     for name in ["cpu", "memory", "ephemeral-storage"] {
-      if let amount = asked.limits[name] { sums["limits.\(name)"] = amount }
+      if let amount = requested.limits[name] { sums["limits.\(name)"] = amount }
     }
   }
 
@@ -67,19 +67,19 @@ enum QuotaUsage {
   }
 
   private static func addClaim(_ object: JSONObject, to sums: inout ResourceSums) {
-    let asked = Quantity(json: object["spec"]?["resources"]?["requests"]?["storage"])
+    let requested = Quantity(json: object["spec"]?["resources"]?["requests"]?["storage"])
     let beta = object["metadata"]?["annotations"]?["volume.beta.kubernetes.io/storage-class"]
     let className = beta?.string ?? object["spec"]?["storageClassName"]?.string ?? ""
     let prefixes = className.isEmpty ? [""] : ["", "\(className).storageclass.storage.k8s.io/"]
     for prefix in prefixes {
       sums["\(prefix)persistentvolumeclaims"] = Quantity(1)
-      if let asked { sums["\(prefix)requests.storage"] = asked }
+      if let requested { sums["\(prefix)requests.storage"] = requested }
     }
   }
 
   private static let devicesSuffix = ".deviceclass.resource.k8s.io/devices"
 
-  /// Counts the most devices of each class that the claim can get.
+  /// Adds the maximum number of devices of each class that the claim can get.
   private static func addDevices(_ object: JSONObject, to sums: inout ResourceSums) {
     for request in ResourceV1.ResourceClaim(object).spec.devices.requests {
       var most = ResourceSums()
@@ -95,15 +95,15 @@ enum QuotaUsage {
     }
   }
 
-  // MARK: - Which names concern a kind
+  // MARK: - Resources by kind
 
   private static let podNames: Set<String> = [
     "pods", "cpu", "memory", "ephemeral-storage", "requests.cpu", "requests.memory",
     "requests.ephemeral-storage", "limits.cpu", "limits.memory", "limits.ephemeral-storage",
   ]
 
-  /// A quota's resource that objects of the kind can use.
-  static func concerns(_ kind: Kind, _ name: String) -> Bool {
+  /// Whether objects of the kind can use this quota resource.
+  static func canUse(_ kind: Kind, _ name: String) -> Bool {
     if name == count(of: kind) { return true }
     switch kind {
     case .pod:

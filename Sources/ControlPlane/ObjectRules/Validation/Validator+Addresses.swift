@@ -2,9 +2,9 @@ import Base
 import JSON
 import Objects
 
-/// networking.k8s.io/v1 IPAddress and ServiceCIDR, and the addresses that a status tells.
+/// Validates networking.k8s.io/v1 IPAddress and ServiceCIDR, and the addresses in a status.
 extension Validator {
-  // MARK: - AddressLiteral
+  // MARK: - IPAddress
 
   mutating func parentReference(_ object: JSONObject) {
     let parent = object["spec"]?["parentRef"]?.object
@@ -35,8 +35,8 @@ extension Validator {
           value: GoText.structure("networking.ServiceCIDRSpec", .object(spec)),
           "may only hold up to 2 values")
       }
-      validator.eachText("cidrs", of: spec) {
-        $0.invalid(nil, $1, AddressSyntax.networkComplaints($1))
+      validator.eachString("cidrs", of: spec) {
+        $0.invalid(nil, $1, AddressSyntax.networkErrors($1))
       }
       validator.oneOfEachFamily(
         "cidrs", of: spec, "may specify no more than one IP for",
@@ -44,7 +44,7 @@ extension Validator {
     }
   }
 
-  /// A second network, of the other family, may come later; nothing else changes.
+  /// An update may only add a second CIDR, of the other IP family.
   mutating func serviceNetworksUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let networks = (object["spec"]?["cidrs"]?.array ?? []).compactMap(\.string)
     let before = (old["spec"]?["cidrs"]?.array ?? []).compactMap(\.string)
@@ -52,12 +52,12 @@ extension Validator {
       return report(
         .invalid, "spec.cidrs", value: GoText.list(networks), "field is immutable")
     }
-    for (place, pair) in zip(networks, before).enumerated() where pair.0 != pair.1 {
-      invalid("spec.cidrs[\(place)]", pair.0, "field is immutable")
+    for (position, pair) in zip(networks, before).enumerated() where pair.0 != pair.1 {
+      invalid("spec.cidrs[\(position)]", pair.0, "field is immutable")
     }
   }
 
-  /// Two networks are one of IPv4 and one of IPv6; what is no network is told of elsewhere.
+  /// Requires at most one CIDR of each IP family. Invalid CIDRs are reported elsewhere.
   mutating func oneOfEachFamily(
     _ field: String, of parent: JSONObject, _ detail: String, _ example: String = ""
   ) {
@@ -72,13 +72,13 @@ extension Validator {
   // MARK: - Status
 
   /// ValidateLoadBalancerStatus and ValidateIngressLoadBalancerStatus.
-  mutating func balancerStatus(_ status: JSONObject) {
+  mutating func loadBalancerStatus(_ status: JSONObject) {
     ifObject("loadBalancer", of: status) { validator, balancer in
       validator.each("ingress", of: balancer) { validator, ingress, _ in
         if let address = ingress["ip"]?.string, !address.isEmpty,
           !AddressSyntax.isAddress(address)
         {
-          validator.badAddress(address, "ip")
+          validator.invalidAddress(address, "ip")
         }
         guard let host = ingress["hostname"]?.string, !host.isEmpty else { return }
         validator.subdomain("hostname", of: ingress)
@@ -89,17 +89,17 @@ extension Validator {
     }
   }
 
-  /// The addresses of a pod and of its host (ValidatePodStatusUpdate). One that was there before
-  /// stays good.
+  /// Validates the addresses of a pod and its host (ValidatePodStatusUpdate). Existing addresses
+  /// remain valid.
   mutating func podStatus(_ status: JSONObject) {
     for (list, field) in [("podIPs", "podIP"), ("hostIPs", "hostIP")] {
       let listed = (status[list]?.array ?? []).map { $0["ip"]?.string ?? "" }
-      // The old field alone is the list's first.
+      // Without the list, the legacy field is its only element.
       let addresses = listed.isEmpty ? [status[field]?.string ?? ""].filter { !$0.isEmpty } : listed
       let known = Set((old?["status"]?[list]?.array ?? []).compactMap { $0["ip"]?.string })
-      for (place, address) in addresses.enumerated()
+      for (position, address) in addresses.enumerated()
       where !known.contains(address) && !AddressSyntax.isAddress(address) {
-        badAddress(address, "\(list)[\(place)]")
+        invalidAddress(address, "\(list)[\(position)]")
       }
       let families = addresses.compactMap { AddressLiteral($0)?.isIPv4 }
       if families.count > 1, families.count > 2 || families[0] == families[1] {

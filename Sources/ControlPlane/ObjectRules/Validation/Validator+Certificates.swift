@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// certificates.k8s.io/v1 (apis/certificates/validation).
+/// Validates certificates.k8s.io/v1 (apis/certificates/validation).
 extension Validator {
   private static let usages = [
     "any", "cert sign", "client auth", "code signing", "content commitment", "crl sign",
@@ -27,7 +27,7 @@ extension Validator {
       }
       if (spec["usages"]?.array ?? []).isEmpty { validator.required("usages") }
       var seen: Set<String> = []
-      validator.eachText("usages", of: spec) { validator, usage in
+      validator.eachString("usages", of: spec) { validator, usage in
         if !Self.usages.contains(usage) { validator.unsupported(nil, usage, Self.usages) }
         if !seen.insert(usage).inserted { validator.duplicate(nil, usage) }
       }
@@ -53,7 +53,7 @@ extension Validator {
         "must be a fully qualified domain and path of the form "
           + "'example.com/signer-name'")
     }
-    let domain = NameSyntax.subdomainComplaints(String(parts[0]))
+    let domain = NameSyntax.validateSubdomain(String(parts[0]))
     invalid("signerName", name, domain.map { "validating label \"\(parts[0])\": \($0)" })
   }
 
@@ -62,7 +62,7 @@ extension Validator {
     report(.invalid, "spec", value: "…", "field is immutable")
   }
 
-  /// A decision and a certificate stay once they are there.
+  /// Validates the status. A decision or a certificate cannot be removed once it is set.
   mutating func signingStatus(_ status: JSONObject) {
     var seen: Set<String> = []
     each("conditions", of: status) { validator, condition, _ in

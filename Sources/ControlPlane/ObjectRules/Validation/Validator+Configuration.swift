@@ -2,10 +2,10 @@ import Base
 import JSON
 import Objects
 
-/// ConfigMap and Secret (apis/core/validation).
+/// Validates ConfigMaps and Secrets (apis/core/validation).
 extension Validator {
   private static let bytesMax = 1 << 20
-  private static let frozen = "field is immutable when `immutable` is set"
+  private static let immutableMessage = "field is immutable when `immutable` is set"
 
   mutating func configMap(_ object: JSONObject) {
     let data = object["data"]?.object?.members ?? []
@@ -24,13 +24,14 @@ extension Validator {
     }
   }
 
-  /// The bytes of the values: those of `data` as text, others as base 64 says.
+  /// Validates the keys, and returns the total size of the values: as text for `data`, otherwise
+  /// after Base64 decoding.
   private mutating func configKeys(_ field: String, of object: JSONObject) -> Int {
     var bytes = 0
     within(field) { validator in
       for member in object[field]?.object?.members ?? [] {
         validator.within(key: member.name) {
-          $0.invalid(nil, member.name, NameSyntax.configKeyComplaints(member.name))
+          $0.invalid(nil, member.name, NameSyntax.validateConfigKey(member.name))
         }
         let count = member.value.string?.utf8.count ?? 0
         bytes += field == "data" ? count : count / 4 * 3
@@ -40,19 +41,19 @@ extension Validator {
   }
 
   mutating func configMapUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    frozenFields(["data", "binaryData"], object, replacing: old)
+    immutableFields(["data", "binaryData"], object, replacing: old)
   }
 
-  private mutating func frozenFields(
+  private mutating func immutableFields(
     _ fields: [String], _ object: JSONObject, replacing old: JSONObject
   ) {
     guard old["immutable"]?.bool == true else { return }
     for field in ["immutable"] + fields {
-      let isKept =
+      let isUnchanged =
         field == "immutable"
         ? object[field]?.bool == true
         : object[field]?.object ?? JSONObject() == old[field]?.object ?? JSONObject()
-      if !isKept { forbidden(field, Self.frozen) }
+      if !isUnchanged { forbidden(field, Self.immutableMessage) }
     }
   }
 
@@ -64,7 +65,7 @@ extension Validator {
     within("data") { validator in
       for member in data.members {
         validator.within(key: member.name) {
-          $0.invalid(nil, member.name, NameSyntax.configKeyComplaints(member.name))
+          $0.invalid(nil, member.name, NameSyntax.validateConfigKey(member.name))
         }
         bytes += Self.decodedBytes(member.value)
       }
@@ -110,7 +111,7 @@ extension Validator {
     }
   }
 
-  /// As Go's encoding/json words it.
+  /// Returns the message of Go's encoding/json for the error.
   private static func goText(of error: JSONError) -> String {
     switch error.reason {
     case .unexpectedByte(let byte) where (0x20..<0x7F).contains(byte):
@@ -124,10 +125,10 @@ extension Validator {
 
   mutating func secretUpdate(_ object: JSONObject, replacing old: JSONObject) {
     immutable("type", of: object, replacing: old)
-    frozenFields(["data"], object, replacing: old)
+    immutableFields(["data"], object, replacing: old)
   }
 
-  /// A text that is given once; a missing one counts as an empty text.
+  /// Reports a change of an immutable string field. A missing field equals an empty string.
   mutating func immutable(_ field: String, of object: JSONObject, replacing old: JSONObject) {
     let text = object[field]?.string ?? ""
     guard text != old[field]?.string ?? "" else { return }

@@ -2,8 +2,8 @@ import Base
 import JSON
 import Objects
 
-/// DaemonSet, StatefulSet, ControllerRevision (pkg/apis/apps/validation), ReplicationController and
-/// PodTemplate (pkg/apis/core/validation).
+/// Validates DaemonSet, StatefulSet, ControllerRevision (pkg/apis/apps/validation),
+/// ReplicationController and PodTemplate (pkg/apis/core/validation).
 extension Validator {
   // MARK: - DaemonSet
 
@@ -20,7 +20,7 @@ extension Validator {
       }
       validator.within("template") { validator in
         validator.podTemplate(template)
-        validator.endless(template, "DaemonSet")
+        validator.longRunningTemplate(template, "DaemonSet")
       }
       validator.nonnegative("minReadySeconds", of: spec)
       validator.daemonSetStrategy(of: spec)
@@ -28,7 +28,8 @@ extension Validator {
     }
   }
 
-  /// A selector that cannot be read is reported by itself.
+  /// Checks that the selector matches the template's labels. An invalid selector is reported
+  /// separately.
   private mutating func templateMatches(_ spec: JSONObject) {
     guard let selector = try? LabelSelector(json: spec["selector"]) else { return }
     let meta = spec["template"]?["metadata"]?.object ?? JSONObject()
@@ -68,8 +69,8 @@ extension Validator {
   private mutating func daemonSetRolling(_ rolling: JSONObject) {
     let unavailable = countOrPercent("maxUnavailable", of: rolling)
     let surge = countOrPercent("maxSurge", of: rolling)
-    atMostAll("maxUnavailable", unavailable)
-    atMostAll("maxSurge", surge)
+    atMost100Percent("maxUnavailable", unavailable)
+    atMost100Percent("maxSurge", surge)
     switch (Self.number(unavailable) != 0, Self.number(surge) != 0) {
     case (true, true):
       report(
@@ -80,8 +81,8 @@ extension Validator {
     }
   }
 
-  /// A percentage is of all there are.
-  mutating func atMostAll(_ field: String, _ value: IntOrString) {
+  /// Rejects a percentage above 100.
+  mutating func atMost100Percent(_ field: String, _ value: IntOrString) {
     guard let percent = value.percent, percent > 100 else { return }
     report(
       .invalid, field, value: GoText.intOrString(value), "must not be greater than 100%")
@@ -125,7 +126,7 @@ extension Validator {
       let template = Self.templateWithClaims(of: spec)
       validator.within("template") { validator in
         validator.podTemplate(template)
-        validator.endless(template, "StatefulSet")
+        validator.longRunningTemplate(template, "StatefulSet")
       }
     }
   }
@@ -189,22 +190,24 @@ extension Validator {
     if Self.number(unavailable) == 0 {
       report(.invalid, "maxUnavailable", value: GoText.intOrString(unavailable), "cannot be 0")
     }
-    atMostAll("maxUnavailable", unavailable)
+    atMost100Percent("maxUnavailable", unavailable)
   }
 
-  private static let statefulSetFixed = """
+  private static let statefulSetImmutableMessage = """
     updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', \
     'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and \
     'minReadySeconds' are forbidden
     """
 
   mutating func statefulSetUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    func fixed(_ object: JSONObject) -> JSONObject? {
+    func immutablePart(_ object: JSONObject) -> JSONObject? {
       object["spec"]?.object?.without(
         "replicas", "ordinals", "template", "updateStrategy", "revisionHistoryLimit",
         "persistentVolumeClaimRetentionPolicy", "minReadySeconds")
     }
-    if fixed(object) != fixed(old) { forbidden("spec", Self.statefulSetFixed) }
+    if immutablePart(object) != immutablePart(old) {
+      forbidden("spec", Self.statefulSetImmutableMessage)
+    }
   }
 
   mutating func statefulSetStatus(_ status: JSONObject) {
@@ -238,7 +241,7 @@ extension Validator {
       validator.within("template") { validator in
         validator.controllerLabels(template, labels)
         validator.podTemplate(template)
-        validator.endless(template, "ReplicationController")
+        validator.longRunningTemplate(template, "ReplicationController")
       }
     }
   }

@@ -2,10 +2,11 @@ import Base
 import JSON
 import Objects
 
-/// What of a batch/v1 JobSpec says when a job is done or has failed (pkg/apis/batch/validation).
+/// Validates the completion and failure policies of a batch/v1 JobSpec (pkg/apis/batch/validation).
 extension Validator {
   private static let indexedParallelismMax: Int64 = 100_000
-  /// Beyond so many completions, a limit for each index asks for smaller numbers beside it.
+  /// Above this many completions, a per-index backoff limit restricts `parallelism` and
+  /// `maxFailedIndexes`.
   private static let completionsSoftMax: Int64 = 100_000
   private static let manyCompletionsMax: Int64 = 10_000
   private static let rulesMax = 20
@@ -13,7 +14,7 @@ extension Validator {
 
   mutating func managedBy(of spec: JSONObject) {
     guard let name = spec["managedBy"]?.string else { return }
-    invalid("managedBy", name, NameSyntax.domainPathComplaints(name))
+    invalid("managedBy", name, NameSyntax.validateDomainPath(name))
     if name.utf8.count > 63 { report(.tooLong, "managedBy", "may not be more than 63 bytes") }
   }
 
@@ -69,9 +70,10 @@ extension Validator {
           "requires indexed completion mode")
       }
     }
-    let isBound = spec["podFailurePolicy"]?.object != nil
+    let hasFailurePolicy = spec["podFailurePolicy"]?.object != nil
     oneOf(
-      isBound ? ["Failed"] : ["Failed", "TerminatingOrFailed"], "podReplacementPolicy", of: spec)
+      hasFailurePolicy ? ["Failed"] : ["Failed", "TerminatingOrFailed"], "podReplacementPolicy",
+      of: spec)
   }
 
   // MARK: - Failure
@@ -90,7 +92,7 @@ extension Validator {
   private mutating func failureRule(
     _ rule: JSONObject, _ spec: JSONObject, containers: Set<String>
   ) {
-    valid(["Count", "FailIndex", "FailJob", "Ignore"], "action", of: rule)
+    requiredEnum(["Count", "FailIndex", "FailJob", "Ignore"], "action", of: rule)
     if rule["action"]?.string == "FailIndex", spec["backoffLimitPerIndex"]?.int64 == nil {
       invalid("action", "FailIndex", "requires the backoffLimitPerIndex to be set")
     }
@@ -100,8 +102,8 @@ extension Validator {
     atMost(Self.rulesMax, "onPodConditions", of: rule)
     each("onPodConditions", of: rule) { validator, pattern, _ in
       let type = pattern["type"]?.string ?? ""
-      validator.invalid("type", type, NameSyntax.qualifiedNameComplaints(type))
-      validator.valid(["False", "True", "Unknown"], "status", of: pattern)
+      validator.invalid("type", type, NameSyntax.validateQualifiedName(type))
+      validator.requiredEnum(["False", "True", "Unknown"], "status", of: pattern)
     }
     if codes != nil, !conditions.isEmpty {
       report(
@@ -115,7 +117,7 @@ extension Validator {
   }
 
   private mutating func exitCodes(_ codes: JSONObject, containers: Set<String>) {
-    valid(["In", "NotIn"], "operator", of: codes)
+    requiredEnum(["In", "NotIn"], "operator", of: codes)
     if let name = codes["containerName"]?.string, !containers.contains(name) {
       invalid(
         "containerName", name,
@@ -128,19 +130,19 @@ extension Validator {
     }
     atMost(Self.exitCodesMax, "values", of: codes)
     var seen: Set<Int64> = []
-    for (place, value) in values.enumerated() {
+    for (position, value) in values.enumerated() {
       if value == 0, codes["operator"]?.string == "In" {
-        invalid("values[\(place)]", value, "must not be 0 for the In operator")
+        invalid("values[\(position)]", value, "must not be 0 for the In operator")
       }
       if !seen.insert(value).inserted {
-        report(.duplicate, "values[\(place)]", value: String(value))
+        report(.duplicate, "values[\(position)]", value: String(value))
       }
     }
     if values != values.sorted() { report(.invalid, "values", value: list, "must be ordered") }
   }
 
-  /// A text that must be there and be one of these.
-  private mutating func valid(_ values: [String], _ field: String, of parent: JSONObject) {
+  /// Requires a string field with one of these values.
+  private mutating func requiredEnum(_ values: [String], _ field: String, of parent: JSONObject) {
     guard (parent[field]?.string ?? "").isEmpty else { return oneOf(values, field, of: parent) }
     required(
       field, "valid values: [\(values.map(GoText.quoted).joined(separator: " "))]")
@@ -155,7 +157,7 @@ extension Validator {
         "rules", "at least one rules must be specified when the successPolicy is specified")
     }
     atMost(Self.rulesMax, "rules", of: policy)
-    // What else is wrong without a number of completions has been told.
+    // A missing `completions` has already been reported.
     guard let completions = spec["completions"]?.int64 else { return }
     each("rules", of: policy) { validator, rule, _ in validator.successRule(rule, completions) }
   }
@@ -168,7 +170,7 @@ extension Validator {
     }
     var total: Int64?
     if let indexes {
-      do throws(JobIndexes.Problem) {
+      do throws(JobIndexes.ParseError) {
         total = try JobIndexes(indexes, completions: completions).count
       } catch {
         invalid("succeededIndexes", indexes, "error parsing succeededIndexes: \(error.text)")
@@ -191,7 +193,7 @@ extension Validator {
 
   // MARK: - Updates
 
-  /// Policies are a job's for good.
+  /// A Job's policies are immutable.
   mutating func jobPoliciesUpdate(_ spec: JSONObject, replacing old: JSONObject) {
     let types = [
       ("podFailurePolicy", "batch.PodFailurePolicy"), ("backoffLimitPerIndex", ""),

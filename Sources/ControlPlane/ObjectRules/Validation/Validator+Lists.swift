@@ -24,7 +24,7 @@ extension Validator {
     var names: Set<String> = []
     each(field, of: parent) { validator, element, _ in
       let name = element["name"]?.string ?? ""
-      validator.invalid("name", name, NameSyntax.labelComplaints(name))
+      validator.invalid("name", name, NameSyntax.validateLabel(name))
       body(&validator, element)
       if !names.insert(name).inserted { validator.duplicate(nil, name) }
     }
@@ -34,7 +34,7 @@ extension Validator {
     if name.isEmpty {
       required(field)
     } else {
-      invalid(field, name, NameSyntax.labelComplaints(name))
+      invalid(field, name, NameSyntax.validateLabel(name))
     }
   }
 
@@ -57,7 +57,7 @@ extension Validator {
     requiredTexts(["kind", "name"], of: reference)
   }
 
-  /// Returns the one field that is set, and reports an error if there is no such field.
+  /// Returns the one field that is set. Reports an error unless exactly one is set.
   mutating func exactlyOne(of fields: [String], in parent: JSONObject) -> String? {
     let set = fields.filter { parent[$0]?.isNull == false }
     guard set.count != 1 else { return set[0] }

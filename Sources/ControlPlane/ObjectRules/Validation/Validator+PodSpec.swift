@@ -2,16 +2,16 @@ import Base
 import JSON
 import Objects
 
-/// core/v1 PodSpec (pkg/apis/core/validation ValidatePodSpec).
+/// Validates core/v1 PodSpec (pkg/apis/core/validation ValidatePodSpec).
 extension Validator {
   private static let restartPolicies = ["Always", "OnFailure", "Never"]
   private static let dnsPolicies = ["ClusterFirstWithHostNet", "ClusterFirst", "Default", "None"]
 
-  /// `isTemplate`: of pods that are still to be made.
+  /// `isTemplate` is true for the spec of a pod template.
   mutating func podSpec(_ spec: JSONObject, isTemplate: Bool) {
     let volumes = self.volumes(of: spec)
     containers(of: spec, volumes: volumes)
-    sleeps(of: spec)
+    sleepActions(of: spec)
     requiredOneOf(Self.restartPolicies, "restartPolicy", of: spec)
     requiredOneOf(Self.dnsPolicies, "dnsPolicy", of: spec)
     labels("nodeSelector", of: spec)
@@ -37,8 +37,8 @@ extension Validator {
     tolerations(of: spec)
     each("hostAliases", of: spec) { validator, alias, _ in
       validator.address("ip", of: alias)
-      validator.eachText("hostnames", of: alias) {
-        $0.invalid(nil, $1, NameSyntax.subdomainComplaints($1))
+      validator.eachString("hostnames", of: alias) {
+        $0.invalid(nil, $1, NameSyntax.validateSubdomain($1))
       }
     }
     oneOf(["Never", "PreemptLowerPriority"], "preemptionPolicy", of: spec)
@@ -47,18 +47,18 @@ extension Validator {
     operatingSystem(of: spec)
   }
 
-  /// Names that other objects bear: nodes, accounts, classes.
+  /// Validates the names of referenced nodes, accounts and classes, and the pod's hostname.
   private mutating func podNames(of spec: JSONObject) {
     let subdomains = [
       "serviceAccountName", "nodeName", "priorityClassName", "runtimeClassName",
     ]
     for field in subdomains {
       guard let name = spec[field]?.string, !name.isEmpty else { continue }
-      invalid(field, name, NameSyntax.subdomainComplaints(name))
+      invalid(field, name, NameSyntax.validateSubdomain(name))
     }
     for field in ["hostname", "subdomain"] {
       guard let name = spec[field]?.string, !name.isEmpty else { continue }
-      invalid(field, name, NameSyntax.labelComplaints(name))
+      invalid(field, name, NameSyntax.validateLabel(name))
     }
   }
 
@@ -69,7 +69,7 @@ extension Validator {
       forbidden(field, "may not be specified when \(other) is true")
     }
     if name.utf8.count > 64 { report(.tooLong, field, "may not be more than 64 bytes") }
-    invalid(field, name, NameSyntax.subdomainComplaints(name))
+    invalid(field, name, NameSyntax.validateSubdomain(name))
   }
 
   private mutating func dnsConfig(of spec: JSONObject) {
@@ -93,7 +93,7 @@ extension Validator {
           .invalid, "nameservers", value: GoText.list(servers.compactMap(\.string)),
           "must not have more than 3 nameservers")
       }
-      validator.eachText("nameservers", of: config) { validator, text in
+      validator.eachString("nameservers", of: config) { validator, text in
         validator.address(text)
       }
       validator.each("options", of: config) { validator, option, _ in
@@ -108,7 +108,7 @@ extension Validator {
     var seen: Set<String> = []
     each("schedulingGates", of: spec) { validator, gate, _ in
       let name = gate["name"]?.string ?? ""
-      validator.invalid(nil, name, NameSyntax.qualifiedNameComplaints(name))
+      validator.invalid(nil, name, NameSyntax.validateQualifiedName(name))
       if !seen.insert(name).inserted { validator.duplicate(nil, name) }
     }
   }
@@ -116,12 +116,12 @@ extension Validator {
   private mutating func podSecurityContext(of spec: JSONObject) {
     ifObject("securityContext", of: spec) { validator, context in
       for field in ["fsGroup", "runAsUser", "runAsGroup"] {
-        validator.identifier(field, of: context)
+        validator.userOrGroupID(field, of: context)
       }
       guard case .array(let groups)? = context["supplementalGroups"] else { return }
-      for (place, group) in groups.enumerated() {
+      for (position, group) in groups.enumerated() {
         guard let id = group.int64, !(0...Int64(Int32.max)).contains(id) else { continue }
-        validator.invalid("supplementalGroups[\(place)]", id, Self.idRange)
+        validator.invalid("supplementalGroups[\(position)]", id, Self.idRange)
       }
     }
     hostNamespaces(of: spec)
@@ -133,13 +133,14 @@ extension Validator {
 
   private static let idRange = "must be between 0 and 2147483647, inclusive"
 
-  /// A user's or a group's number.
-  mutating func identifier(_ field: String, of parent: JSONObject) {
+  /// Validates a user or group ID.
+  mutating func userOrGroupID(_ field: String, of parent: JSONObject) {
     guard let id = parent[field]?.int64, !(0...Int64(Int32.max)).contains(id) else { return }
     invalid(field, id, Self.idRange)
   }
 
-  /// A template may leave the host's ports to the pods' defaults (validatePodHostNetworkDeps).
+  /// With `hostNetwork`, host ports must equal container ports. A template may leave them to the
+  /// pod defaults (validatePodHostNetworkDeps).
   private mutating func hostPortsMatch(of spec: JSONObject, isTemplate: Bool) {
     each("containers", of: spec) { validator, container, _ in
       validator.each("ports", of: container) { validator, port, _ in
@@ -158,10 +159,10 @@ extension Validator {
   }
 
   private mutating func address(_ text: String) {
-    if !AddressSyntax.isAddress(text) { badAddress(text) }
+    if !AddressSyntax.isAddress(text) { invalidAddress(text) }
   }
 
-  /// A map of resources to amounts, none negative.
+  /// Validates a map of resource names to non-negative quantities.
   mutating func quantities(_ field: String, of parent: JSONObject) {
     guard case .object(let amounts)? = parent[field] else { return }
     within(field) { validator in
@@ -182,12 +183,12 @@ extension Validator {
     if quantity.isNegative {
       invalid(nil, quantity.description, "must be greater than or equal to 0")
     }
-    if ResourceNames.isCounted(resource), !quantity.isWhole {
+    if ResourceNames.isInteger(resource), !quantity.isInteger {
       invalid(nil, quantity.description, "must be an integer")
     }
   }
 
-  // MARK: - Whole pods
+  // MARK: - Pods
 
   mutating func pod(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
@@ -206,8 +207,9 @@ extension Validator {
 
   private static let deletionCost = "controller.kubernetes.io/pod-deletion-cost"
 
-  /// Which pods a ReplicaSet ends first (GetDeletionCostFromPodAnnotations). A plus sign and zeros
-  /// in front are refused as well; what was there before is not looked at again.
+  /// Validates the annotation that orders ReplicaSet scale-down
+  /// (GetDeletionCostFromPodAnnotations). A plus sign and leading zeros are rejected. An unchanged
+  /// value is not checked.
   mutating func deletionCost(of object: JSONObject, replacing old: JSONObject? = nil) {
     let former = old?["metadata"]?["annotations"]?[Self.deletionCost]
     guard let text = object["metadata"]?["annotations"]?[Self.deletionCost]?.string,
@@ -224,7 +226,7 @@ extension Validator {
     }
   }
 
-  /// What a new pod must not have (ValidatePodCreate), beside what no pod must.
+  /// Validates the additional rules for a new pod (ValidatePodCreate).
   mutating func newPod(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     within("spec") { validator in
@@ -240,7 +242,7 @@ extension Validator {
     }
   }
 
-  /// Only of pods: templates may name such images, and always could.
+  /// Rejects whitespace around image names. Templates are exempt for backward compatibility.
   private mutating func trimmedImages(of spec: JSONObject) {
     for list in ["containers", "initContainers"] {
       each(list, of: spec) { validator, container, _ in

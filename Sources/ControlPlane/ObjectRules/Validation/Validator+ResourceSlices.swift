@@ -3,7 +3,7 @@ import CEL
 import JSON
 import Objects
 
-/// resource.k8s.io/v1 ResourceSlice.
+/// Validates resource.k8s.io/v1 ResourceSlice.
 extension Validator {
   private static let nodeFields = ["nodeName", "nodeSelector", "allNodes"]
 
@@ -41,7 +41,7 @@ extension Validator {
     guard !name.isEmpty else { return required(field) }
     if name.utf8.count > 253 { return report(.tooLong, field, "may not be more than 253 bytes") }
     for part in name.split(byte: "/", omittingEmptySubsequences: false).map(String.init) {
-      invalid(field, part, NameSyntax.subdomainComplaints(part))
+      invalid(field, part, NameSyntax.validateSubdomain(part))
     }
   }
 

@@ -2,15 +2,15 @@ import Base
 import JSON
 import Objects
 
-/// PersistentVolumeClaims and PersistentVolumes (pkg/apis/core/validation).
+/// Validates PersistentVolumeClaims and PersistentVolumes (pkg/apis/core/validation).
 extension Validator {
   private static let accessModes = [
     "ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod",
   ]
 
-  private mutating func accessModes(of spec: JSONObject, _ absent: String) {
+  private mutating func accessModes(of spec: JSONObject, _ missingMessage: String) {
     let modes = (spec["accessModes"]?.array ?? []).compactMap(\.string)
-    if modes.isEmpty { required("accessModes", absent) }
+    if modes.isEmpty { required("accessModes", missingMessage) }
     for mode in modes where !Self.accessModes.contains(mode) {
       unsupported("accessModes", mode, Self.accessModes)
     }
@@ -21,7 +21,7 @@ extension Validator {
 
   private mutating func className(of spec: JSONObject) {
     guard let name = spec["storageClassName"]?.string, !name.isEmpty else { return }
-    invalid("storageClassName", name, NameSyntax.subdomainComplaints(name))
+    invalid("storageClassName", name, NameSyntax.validateSubdomain(name))
   }
 
   // MARK: - PersistentVolumeClaim
@@ -66,7 +66,7 @@ extension Validator {
     invalid(field, quantity.description, "must be greater than zero")
   }
 
-  private static let claimFixed = """
+  private static let claimImmutableMessage = """
     spec is immutable after creation except resources.requests and volumeAttributesClassName for \
     bound claims
     """
@@ -87,27 +87,28 @@ extension Validator {
       }
       spec["volumeAttributesClassName"] = before["volumeAttributesClassName"]
     }
-    // A claim that came before there was a default class may get one later.
+    // A claim that was created before a default class existed may get one later.
     if before["storageClassName"]?.string == nil, (before["volumeName"]?.string ?? "").isEmpty {
       spec["storageClassName"] = before["storageClassName"]
     }
     if spec != before {
-      // Kubernetes adds a diff here, which carries no contract.
+      // Kubernetes appends a diff here, whose format is not part of the API.
       let names = Set((spec.members + before.members).map(\.name)).sorted()
       let changed = names.filter { spec[$0] != before[$0] }
-      forbidden("spec", Self.claimFixed + "\n" + changed.joined(separator: ", ") + "\n")
+      forbidden("spec", Self.claimImmutableMessage + "\n" + changed.joined(separator: ", ") + "\n")
     }
     func size(_ json: JSONValue?) -> Quantity { Quantity(json: json) ?? .zero }
-    let wanted = size(object["spec"]?["resources"]?["requests"]?["storage"])
-    if wanted < size(before["resources"]?["requests"]?["storage"]),
-      wanted <= size(object["status"]?["capacity"]?["storage"])
+    let requested = size(object["spec"]?["resources"]?["requests"]?["storage"])
+    if requested < size(before["resources"]?["requests"]?["storage"]),
+      requested <= size(object["status"]?["capacity"]?["storage"])
     {
       forbidden(
         "spec.resources.requests.storage", "field can not be less than status.capacity")
     }
   }
 
-  /// Quotas count a claim in the class of its beta annotation, so that may only move to the spec.
+  /// Quotas count a claim under the class in its beta annotation, so the annotation may only move
+  /// to the spec.
   private mutating func claimClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let name = "volume.beta.kubernetes.io/storage-class"
     let before = old["metadata"]?["annotations"]?[name]
@@ -120,7 +121,7 @@ extension Validator {
 
   // MARK: - PersistentVolume
 
-  /// In the order in which Kubernetes looks at them.
+  /// The volume sources, in the order in which Kubernetes checks them.
   private static let volumeSources = [
     "hostPath", "gcePersistentDisk", "awsElasticBlockStore", "glusterfs", "flocker", "nfs", "rbd",
     "quobyte", "cephfs", "iscsi", "cinder", "fc", "flexVolume", "azureFile", "vsphereVolume",
@@ -220,8 +221,8 @@ extension Validator {
     if name.utf8.count > 63 {
       report(.tooLong, field, "may not be more than 63 bytes")
     }
-    for complaint in NameSyntax.subdomainComplaints(name.lowercased()) {
-      invalid(field, name, complaint)
+    for message in NameSyntax.validateSubdomain(name.lowercased()) {
+      invalid(field, name, message)
     }
   }
 

@@ -2,14 +2,14 @@ import Base
 import JSON
 import Objects
 
-/// What a write through a subresource may make of an object.
+/// Validates writes through subresources.
 extension Validator {
-  /// A namespace's own finalizers (ValidateNamespaceFinalizeUpdate).
+  /// Validates a namespace's `spec.finalizers` (ValidateNamespaceFinalizeUpdate).
   mutating func namespaceFinalizers(_ object: JSONObject) {
     within("spec") { validator in
       guard let spec = object["spec"]?.object else { return }
-      validator.eachText("finalizers", of: spec) { validator, finalizer in
-        validator.invalid(nil, finalizer, NameSyntax.qualifiedNameComplaints(finalizer))
+      validator.eachString("finalizers", of: spec) { validator, finalizer in
+        validator.invalid(nil, finalizer, NameSyntax.validateQualifiedName(finalizer))
         if !finalizer.utf8.contains(UInt8(ascii: "/")), finalizer != "kubernetes" {
           validator.invalid(
             nil, finalizer, "name is neither a standard finalizer name nor is it fully qualified")
@@ -20,17 +20,18 @@ extension Validator {
 
   // MARK: - Ephemeral containers
 
-  /// All that such a container may say (core/v1 EphemeralContainer).
+  /// The fields that an ephemeral container may set (core/v1 EphemeralContainer).
   private static let ephemeralFields: Set<String> = [
     "args", "command", "env", "envFrom", "image", "imagePullPolicy", "name",
     "securityContext", "stdin", "stdinOnce", "targetContainerName", "terminationMessagePath",
     "terminationMessagePolicy", "tty", "volumeDevices", "volumeMounts", "workingDir",
   ]
 
-  /// They are added, never changed or removed (ValidatePodEphemeralContainersUpdate).
+  /// Ephemeral containers may be added, but never changed or removed
+  /// (ValidatePodEphemeralContainersUpdate).
   mutating func ephemeralContainers(_ object: JSONObject, replacing old: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
-    let volumes = PodVolumes(of: spec)
+    let volumes = PodVolumeNames(of: spec)
     let others = (spec["containers"]?.array ?? []) + (spec["initContainers"]?.array ?? [])
     var names = Set(others.compactMap { $0["name"]?.string })
     let targets = Set((spec["containers"]?.array ?? []).compactMap { $0["name"]?.string })
@@ -78,7 +79,8 @@ extension Validator {
 
   private static let resizable: Set<String> = ["cpu", "memory"]
 
-  /// Only CPU and memory, within the pod's class of service (ValidatePodResize).
+  /// Only CPU and memory may change, and the pod's QoS class must stay the same
+  /// (ValidatePodResize).
   mutating func resize(_ object: JSONObject, replacing old: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     let before = old["spec"]?.object ?? JSONObject()
@@ -88,12 +90,14 @@ extension Validator {
     let oldClass = PodDefaults.qosClass(of: before)
     within("spec") { validator in
       for list in ["containers", "initContainers"] {
-        let olds = before[list]?.array ?? []
-        guard olds.count == spec[list]?.array?.count ?? 0 else {
+        let oldContainers = before[list]?.array ?? []
+        guard oldContainers.count == spec[list]?.array?.count ?? 0 else {
           validator.forbidden(list, "\(list) may not be added or removed on resize")
           continue
         }
-        validator.each(list, of: spec) { $0.resize(container: $1, of: list, replacing: olds[$2]) }
+        validator.each(list, of: spec) {
+          $0.resize(container: $1, of: list, replacing: oldContainers[$2])
+        }
       }
     }
     guard PodDefaults.qosClass(of: spec) != oldClass else { return }

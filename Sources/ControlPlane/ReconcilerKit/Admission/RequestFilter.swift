@@ -1,14 +1,14 @@
 import JSON
 public import Objects
 
-/// Says which requests a webhook, a policy or a binding is for: by rules about resources, and by
-/// the labels of the object and of its namespace.
+/// Selects the requests that a webhook, policy or binding applies to, by resource rules and by the
+/// labels of the object and its namespace.
 public struct RequestFilter: Sendable {
   private let rules: [Rule]
   private let exclusions: [Rule]
-  /// A binding without rules leaves the choice to its policy.
-  private let takesAnyResource: Bool
-  private let takesEquivalents: Bool
+  /// True for a binding without rules: only the rules of its policy apply.
+  private let matchesAnyResource: Bool
+  private let matchesEquivalents: Bool
   private let objectSelector: LabelSelector
   public let namespaceSelector: LabelSelector
 
@@ -21,14 +21,14 @@ public struct RequestFilter: Sendable {
     let scope: String
 
     init(_ json: JSONValue) {
-      operations = json.texts("operations")
-      groups = json.texts("apiGroups")
-      versions = json.texts("apiVersions")
-      resources = json.texts("resources").map { text in
+      operations = json.strings("operations")
+      groups = json.strings("apiGroups")
+      versions = json.strings("apiVersions")
+      resources = json.strings("resources").map { text in
         let plural = text.prefix { $0 != "/" }
         return (plural, text[plural.endIndex...].dropFirst())
       }
-      names = json.texts("resourceNames")
+      names = json.strings("resourceNames")
       scope = json["scope"]?.string ?? "*"
     }
 
@@ -36,53 +36,54 @@ public struct RequestFilter: Sendable {
       resources.contains {
         ($0.plural == "*" || $0.plural == version.plural)
           && ($0.subresource == "*" || $0.subresource == request.subresource)
-      } && Self.has(request.operation.rawValue, operations) && Self.has(version.group, groups)
-        && Self.has(version.version, versions)
+      } && Self.isListed(request.operation.rawValue, operations)
+        && Self.isListed(version.group, groups)
+        && Self.isListed(version.version, versions)
         && (scope == "*" || scope == (version.isNamespaced ? "Namespaced" : "Cluster"))
         && (names.isEmpty || names.contains(request.name))
     }
 
-    private static func has(_ text: String, _ list: [String]) -> Bool {
+    private static func isListed(_ text: String, _ list: [String]) -> Bool {
       list.contains { $0 == "*" || $0 == text }
     }
   }
 
-  /// Reads a webhook, a policy's `matchConstraints` or a binding's `matchResources`.
+  /// Parses a webhook, a policy's `matchConstraints` or a binding's `matchResources`.
   init(_ json: JSONValue?, rulesField: String, needsRules: Bool = true) {
     rules = (json?[rulesField]?.array ?? []).map(Rule.init)
     exclusions = (json?["excludeResourceRules"]?.array ?? []).map(Rule.init)
-    takesAnyResource = rules.isEmpty && !needsRules
-    takesEquivalents = json?["matchPolicy"] != "Exact"
-    objectSelector = LabelSelector(admitting: json?["objectSelector"])
-    namespaceSelector = LabelSelector(admitting: json?["namespaceSelector"])
+    matchesAnyResource = rules.isEmpty && !needsRules
+    matchesEquivalents = json?["matchPolicy"] != "Exact"
+    objectSelector = LabelSelector(admissionSelector: json?["objectSelector"])
+    namespaceSelector = LabelSelector(admissionSelector: json?["namespaceSelector"])
   }
 
-  /// Returns the version of the resource under which the rules take the request, or nil if they do
-  /// not. `equivalents` are all versions in which the resource is served.
+  /// Returns the version of the resource for which the rules match the request, or nil if they do
+  /// not match. `equivalents` are all served versions of the resource.
   public func version(for request: AdmissionRequest, among equivalents: [Kind]) -> Kind? {
     guard version(by: exclusions, request, equivalents) == nil else { return nil }
-    return takesAnyResource ? request.resource : version(by: rules, request, equivalents)
+    return matchesAnyResource ? request.resource : version(by: rules, request, equivalents)
   }
 
   private func version(by rules: [Rule], _ request: AdmissionRequest, _ others: [Kind]) -> Kind? {
     if rules.contains(where: { $0.matches(request, as: request.resource) }) {
       return request.resource
     }
-    guard takesEquivalents else { return nil }
+    guard matchesEquivalents else { return nil }
     return rules.lazy.compactMap { rule in others.first { rule.matches(request, as: $0) } }.first
   }
 
-  /// Tells whether the new or the old object has the labels that are asked for.
+  /// Returns whether the object selector matches the new or the old object.
   public func selectsObject(of request: AdmissionRequest) -> Bool {
     guard !objectSelector.isEverything else { return true }
     guard request.operation != .connect else { return false }
-    return [request.object, request.old].contains { object in
+    return [request.object, request.oldObject].contains { object in
       object.map { objectSelector.matches(ObjectMeta(of: $0).labels) } ?? false
     }
   }
 
-  /// Tells whether a rule names the kind's own resource without a wildcard.
-  func names(_ kind: Kind) -> Bool {
+  /// Returns whether a rule lists the kind's main resource without a wildcard.
+  func matchesExplicitly(_ kind: Kind) -> Bool {
     rules.contains { rule in
       rule.groups.contains(kind.group) && rule.versions.contains(kind.version)
         && rule.resources.contains { $0.plural == kind.plural && $0.subresource.isEmpty }
@@ -91,13 +92,13 @@ public struct RequestFilter: Sendable {
 }
 
 extension LabelSelector {
-  /// An absent selector takes everything. So does one that cannot be read, which only an older
-  /// release can have stored: a guard must not be passed because it is damaged.
-  init(admitting json: JSONValue?) {
+  /// A missing selector matches everything. So does an invalid one, which only an older release can
+  /// have stored: an admission check must not be skipped because its selector is broken.
+  init(admissionSelector json: JSONValue?) {
     self = json?.object == nil ? .everything : (try? LabelSelector(json: json)) ?? .everything
   }
 }
 
 extension JSONValue {
-  func texts(_ field: String) -> [String] { (self[field]?.array ?? []).compactMap(\.string) }
+  func strings(_ field: String) -> [String] { (self[field]?.array ?? []).compactMap(\.string) }
 }

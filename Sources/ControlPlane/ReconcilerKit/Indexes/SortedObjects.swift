@@ -1,7 +1,7 @@
 import Base
 import Objects
 
-/// Objects in the order of their keys.
+/// A list of objects sorted by key.
 struct SortedObjects: Sendable {
   private(set) var items: [StoredObject] = []
 
@@ -20,7 +20,7 @@ struct SortedObjects: Sendable {
   }
 
   /// Returns the objects whose key has the prefix. No key contains the byte 0xFF.
-  func range(below prefix: Bytes) -> ArraySlice<StoredObject> {
+  func range(withPrefix prefix: Bytes) -> ArraySlice<StoredObject> {
     items[lowerBound(of: prefix)..<lowerBound(of: Bytes(prefix.array + [0xFF]))]
   }
 

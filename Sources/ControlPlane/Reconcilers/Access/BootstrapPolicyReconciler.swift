@@ -3,10 +3,11 @@ public import Objects
 public import ReconcilerKit
 import Registry
 
-/// Makes the roles and bindings that every cluster begins with, and gives back to them what they
-/// lack, each time that it begins to act (kube-apiserver does so each time that it starts).
+/// Creates the default RBAC roles and bindings, and restores their missing rules and subjects, each
+/// time it becomes active. kube-apiserver does the same on each start.
 ///
-/// What an administrator adds stays; one who wants less says so by the annotation.
+/// An administrator's additions are preserved. To remove permissions, set the autoupdate annotation
+/// to `false`.
 public struct BootstrapPolicyReconciler: Reconciler {
   public let name = "bootstrap-policy"
   public let electsLeader = true
@@ -15,19 +16,21 @@ public struct BootstrapPolicyReconciler: Reconciler {
     .objects(.roleBinding),
   ]
 
-  /// `false`: the role or binding is left as it is.
-  static let autoupdate = "rbac.authorization.kubernetes.io/autoupdate"
+  /// If this annotation is `false`, the role or binding is not updated.
+  static let autoupdateAnnotation = "rbac.authorization.kubernetes.io/autoupdate"
 
-  /// The bundles of metrics-server and kube-prometheus have this role too, and take it along when
-  /// they are deleted. Keelson's own metrics still need it.
+  /// The manifests of metrics-server and kube-prometheus also contain this role, so deleting them
+  /// deletes it. Keelson's own metrics still need it.
   private static let metricsReader = ObjectKey(
     .clusterRole, name: "system:aggregated-metrics-reader")
 
   public init() {}
 
-  /// A change is somebody's will: only a new start looks at it. But what lies in a namespace waits
-  /// for that to come.
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  /// Changes to roles are assumed to be intentional, and are only reconciled on activation.
+  /// Namespaced roles are created when their namespace appears.
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     if new == nil, old?.objectKey == Self.metricsReader { return [.object(Self.metricsReader)] }
     guard old == nil, let key = new?.objectKey, key.kind == .namespace,
       BootstrapPolicy.kubernetes.namespaces.contains(key.name)
@@ -42,9 +45,9 @@ public struct BootstrapPolicyReconciler: Reconciler {
     case .everything:
       let policy = BootstrapPolicy.kubernetes
       let intents =
-        policy.roles.compactMap { Self.intent($0.key, $0.object, in: view, Self.completedRole) }
+        policy.roles.compactMap { Self.intent($0.key, $0.object, in: view, Self.mergedRole) }
         + policy.bindings.compactMap {
-          Self.intent($0.key, $0.object, in: view, Self.completedBinding)
+          Self.intent($0.key, $0.object, in: view, Self.mergedBinding)
         }
       return Plan(intents.map { Step([$0]) }, order: .independent)
     case .key:
@@ -56,17 +59,19 @@ public struct BootstrapPolicyReconciler: Reconciler {
   }
 
   private static func intent(
-    _ key: ObjectKey, _ wanted: JSONObject, in view: ClusterView,
-    _ completed: (JSONObject, JSONObject) -> JSONObject
+    _ key: ObjectKey, _ desired: JSONObject, in view: ClusterView,
+    _ merge: (JSONObject, JSONObject) -> JSONObject
   ) -> Intent? {
     guard let old = view[key] else {
-      let hasPlace =
+      let namespaceExists =
         !key.kind.isNamespaced || view[ObjectKey(.namespace, name: key.namespace)] != nil
-      return hasPlace ? .create(key.kind, wanted) : nil
+      return namespaceExists ? .create(key.kind, desired) : nil
     }
-    guard old.meta.annotations[autoupdate] != "false", !old.meta.isBeingDeleted else { return nil }
-    var object = AnyKind.Object(completed(old.json, wanted))
-    let metadata = AnyKind.Object(wanted).metadata
+    guard old.meta.annotations[autoupdateAnnotation] != "false", !old.meta.isBeingDeleted else {
+      return nil
+    }
+    var object = AnyKind.Object(merge(old.json, desired))
+    let metadata = AnyKind.Object(desired).metadata
     object.metadata.labels.merge(
       metadata.labels.dictionary.filter { old.meta.labels[$0.key] == nil })
     object.metadata.annotations.merge(
@@ -74,24 +79,26 @@ public struct BootstrapPolicyReconciler: Reconciler {
     return object.json == old.json ? nil : .update(from: old, to: object.json)
   }
 
-  private static func completedRole(_ old: JSONObject, _ wanted: JSONObject) -> JSONObject {
+  private static func mergedRole(_ old: JSONObject, _ desired: JSONObject) -> JSONObject {
     var role = RBACV1.ClusterRole(old)
-    if let rule = RBACV1.ClusterRole(wanted).aggregationRule {
+    if let rule = RBACV1.ClusterRole(desired).aggregationRule {
       if role.aggregationRule == nil { role.aggregationRule = rule }
       return role.json
     }
     let missing = PolicyRule.missing(
-      from: PolicyRule.rules(of: old), of: PolicyRule.rules(of: wanted))
+      from: PolicyRule.rules(of: old), of: PolicyRule.rules(of: desired))
     if !missing.isEmpty { role.rules += missing.map { .init(value: $0.json) } }
     return role.json
   }
 
-  /// What a binding binds to can never be changed.
-  private static func completedBinding(_ old: JSONObject, _ wanted: JSONObject) -> JSONObject {
+  /// The `roleRef` of a binding is immutable.
+  private static func mergedBinding(_ old: JSONObject, _ desired: JSONObject) -> JSONObject {
     var binding = RBACV1.ClusterRoleBinding(old)
-    let (wanted, held) = (RBACV1.ClusterRoleBinding(wanted), binding.subjects)
-    let missing = wanted.subjects.filter { !held.contains($0) }
-    if binding.roleRef.name == wanted.roleRef.name, !missing.isEmpty { binding.subjects += missing }
+    let (desired, existing) = (RBACV1.ClusterRoleBinding(desired), binding.subjects)
+    let missing = desired.subjects.filter { !existing.contains($0) }
+    if binding.roleRef.name == desired.roleRef.name, !missing.isEmpty {
+      binding.subjects += missing
+    }
     return binding.json
   }
 }

@@ -19,7 +19,7 @@ struct ScaleTarget {
     let reference = Autoscaler(autoscaler).spec.scaleTargetRef
     let (kindName, name) = (reference.kind, reference.name)
     let group = reference.apiVersion.split(byte: "/").dropLast().joined()
-    let custom = view.types.keptKind(apiVersion: "\(group)/", name: kindName)
+    let custom = view.types.storedKind(apiVersion: "\(group)/", name: kindName)
     let kinds =
       Self.kinds
       + [custom].compactMap { $0?.isCustom == true && $0?.isNamespaced == true ? $0 : nil }
@@ -46,7 +46,7 @@ struct ScaleTarget {
     (path, replicas) = (scale.path, scale.replicas)
   }
 
-  var question: UsageRequest {
+  var usageRequest: UsageRequest {
     UsageRequest(namespace: namespace, selector: selector)
   }
 
@@ -54,7 +54,8 @@ struct ScaleTarget {
     view.objects(.pod, in: namespace, matching: selector)
   }
 
-  /// Returns the autoscalers that go by one of these pods. More than one would fight each other.
+  /// Returns the autoscalers whose targets select any of these pods. Multiple autoscalers would
+  /// conflict.
   func autoscalers(of pods: [StoredObject], in view: ClusterView) -> [StoredObject] {
     let labels = Set(pods.map(\.meta.labels))
     let owners = pods.compactMap(\.meta.controller)

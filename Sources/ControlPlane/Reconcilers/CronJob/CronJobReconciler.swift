@@ -7,8 +7,8 @@ public import ReconcilerKit
 /// Starts a CronJob's Jobs when they are due, and removes old ones (kube-controller-manager's
 /// cronjob controller).
 ///
-/// A Job is made in the transaction that sets `lastScheduleTime`, so no start happens twice, even
-/// if its Job is gone at once. Of any number of missed starts only the latest is made up for.
+/// A Job is created in the transaction that sets `lastScheduleTime`, so it never starts twice, even
+/// if it is deleted immediately. If several starts were missed, only the latest is run.
 public struct CronJobReconciler: WorkloadController {
   public let name = "cronjob"
   public let kind = Kind.cronJob
@@ -17,30 +17,30 @@ public struct CronJobReconciler: WorkloadController {
 
   public init() {}
 
-  /// A CronJob has no selector, so a Job without a controller concerns none.
+  /// A CronJob has no selector, so it never adopts Jobs.
   public func mayAdopt(_ job: StoredObject) -> Bool { false }
 
   public func plan(
     for cronJob: StoredObject, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
-    guard PodControl(of: cronJob).takesPods(in: view) else { return .nothing }
+    guard PodControl(of: cronJob).canCreatePods(in: view) else { return .nothing }
     let history = CronHistory(of: cronJob, in: view)
-    // The status comes first: it tells of Jobs that are about to be removed.
+    // The status is updated first, because it reports on Jobs that are about to be deleted.
     let status = history.statusSteps()
     guard status.isEmpty else { return Plan(status) }
-    let removals = history.removals()
+    let removals = history.cleanupSteps()
     guard removals.isEmpty else { return Plan(removals, order: .independent) }
     var plan = Self.schedule(cronJob, history, in: view, context: context)
-    plan.steps = Plan.telling(history.warnings, in: view).steps + plan.steps
+    plan.steps = Plan.recording(history.warnings, in: view).steps + plan.steps
     return plan
   }
 
-  public func explain(
+  public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard let cronJob = owner(at: key, in: view) else { return .nothing }
     let message = "Error creating job: \(rejection.message)"
-    return .telling([.warning(cronJob, "FailedCreate", message)], in: view)
+    return .recording([.warning(cronJob, "FailedCreate", message)], in: view)
   }
 
   private static func schedule(
@@ -48,24 +48,25 @@ public struct CronJobReconciler: WorkloadController {
   ) -> Plan {
     guard BatchV1.CronJob(cronJob).spec.suspend != true else { return .nothing }
     if let step = resetFutureTime(of: cronJob, now: context.now) { return Plan([step]) }
-    do throws(CronTimetable.Unreadable) {
+    do throws(CronTimetable.InvalidSchedule) {
       let timetable = try CronTimetable(of: cronJob, now: context.now)
       guard timetable.due != nil || timetable.next != nil else {
         let message = "the schedule specifies a date that never occurs, so no Job will start"
-        return .telling([.warning(cronJob, "InvalidSchedule", message)], in: view)
+        return .recording([.warning(cronJob, "InvalidSchedule", message)], in: view)
       }
       return Plan(
         start(timetable, history, in: view, context: context),
-        lookAgain: timetable.next.map(context.wait(until:)))
+        requeueAfter: timetable.next.map(context.wait(until:)))
     } catch {
-      return .telling([.warning(cronJob, error.reason, error.message)], in: view)
+      return .recording([.warning(cronJob, error.reason, error.message)], in: view)
     }
   }
 
-  /// The clocks of hosts may differ by this much. A smaller difference must not repeat a start.
+  /// The maximum clock skew between hosts. A smaller difference must not repeat a start.
   private static let clockSkewSecondsMax: Int64 = 300
 
-  /// Returns the step that restarts the schedule now, if a wrong clock has left it in the future.
+  /// Returns the step that resets the last schedule time, if a wrong clock has set it to the
+  /// future.
   private static func resetFutureTime(of cronJob: StoredObject, now: WallTime) -> Step? {
     var reset = BatchV1.CronJob(cronJob)
     guard let last = reset.status.lastScheduleTime ?? cronJob.meta.creationTime,
@@ -80,7 +81,7 @@ public struct CronJobReconciler: WorkloadController {
       event: .warning(cronJob, "FutureScheduleTime", message))
   }
 
-  /// Returns the steps of the start that is due, as far as the concurrency policy allows it.
+  /// Returns the steps that start the due Job, if the concurrency policy allows it.
   private static func start(
     _ timetable: CronTimetable, _ history: CronHistory, in view: ClusterView, context: PlanContext
   ) -> [Step] {
@@ -89,7 +90,7 @@ public struct CronJobReconciler: WorkloadController {
     var started = BatchV1.CronJob(cronJob)
     started.status.lastScheduleTime = due
     let name = "\(cronJob.meta.name)-\(due.milliseconds / 60_000)"
-    // Names tell only the minute, in which `@every 20s` is due three times.
+    // Job names have a resolution of one minute, in which `@every 20s` is due three times.
     if history.jobs.contains(where: { $0.meta.name == name }) {
       return [Step([.updateStatus(from: cronJob, to: started.json)])]
     }
@@ -100,21 +101,21 @@ public struct CronJobReconciler: WorkloadController {
       if context.plantedBug.is(.concurrentRun) { break }
       let message =
         "Not starting job because prior execution is running and concurrency policy is Forbid"
-      let note = EventNote(regarding: cronJob, reason: "JobAlreadyActive", message: message)
-      return Plan.telling([note], in: view).steps
+      let event = PlannedEvent(regarding: cronJob, reason: "JobAlreadyActive", message: message)
+      return Plan.recording([event], in: view).steps
     case "Replace":
       steps = history.active.filter { !$0.meta.isBeingDeleted }.map(history.delete)
-      // Left on the list, they would be reported as missing.
+      // Otherwise they would be reported as missing.
       started.status.active = []
     default: break
     }
     let job = job(named: name, of: cronJob, scheduled: timetable.schedule.zone.rfc3339(due))
-    let note = EventNote(
+    let event = PlannedEvent(
       regarding: cronJob, reason: "SuccessfulCreate", message: "Created job \(name)")
     steps.append(
-      Step([.create(.job, job), .updateStatus(from: cronJob, to: started.json)], event: note))
+      Step([.create(.job, job), .updateStatus(from: cronJob, to: started.json)], event: event))
     if timetable.hasMissedMany {
-      let warning = EventNote(
+      let warning = PlannedEvent(
         regarding: cronJob, type: .warning, reason: "TooManyMissedTimes",
         message: "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or "
           + "check clock skew")
@@ -131,8 +132,8 @@ public struct CronJobReconciler: WorkloadController {
     job.metadata = MetaV1.ObjectMeta {
       ($0.name, $0.namespace) = (name, cronJob.meta.namespace)
       ($0.labels, $0.annotations) = (template.metadata.labels, template.metadata.annotations)
-      $0.annotations[CronHistory.scheduledKey] = scheduled
-      $0.ownerReferences = cronJob.asController
+      $0.annotations[CronHistory.scheduledTimeAnnotation] = scheduled
+      $0.ownerReferences = cronJob.controllerReferences
     }
     job.spec = template.spec
     return job.json

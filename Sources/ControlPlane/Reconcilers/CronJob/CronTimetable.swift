@@ -3,48 +3,49 @@ import JSON
 import ObjectRules
 import Objects
 
-/// The start of a CronJob that is due now, and the one after it.
+/// The due start time of a CronJob, and the next one.
 struct CronTimetable {
   let schedule: CronSchedule
   /// The latest start that has not happened yet, unless `startingDeadlineSeconds` have passed.
   let due: WallTime?
   let next: WallTime?
-  /// Starts up to this time have happened or are given up.
-  private let settled: WallTime
+  /// Starts up to this time have either happened or missed their deadline.
+  private let handledUntil: WallTime
 
-  /// Validation lets no such CronJob in, but another release may have stored one.
-  struct Unreadable: Error {
+  /// A schedule that validation rejects, but that another release may have stored.
+  struct InvalidSchedule: Error {
     let reason: String
     let message: String
   }
 
-  /// Kubernetes suspects the clock beyond so many missed starts.
+  /// Kubernetes warns of clock skew after this many missed starts.
   private static let missedStartsMax = 100
 
-  init(of cronJob: StoredObject, now: WallTime) throws(Unreadable) {
+  init(of cronJob: StoredObject, now: WallTime) throws(InvalidSchedule) {
     let spec = BatchV1.CronJob(cronJob).spec
     schedule = try Self.schedule(of: spec)
     let previous =
       BatchV1.CronJob(cronJob).status.lastScheduleTime ?? cronJob.meta.creationTime ?? now
-    // Deadlines count whole seconds: no timer is so exact that a deadline of 0 could be met else.
+    // Deadlines have a resolution of one second. Otherwise a deadline of 0 could never be met.
     let expired = spec.startingDeadlineSeconds?.asCount.map { now.adding(seconds: -$0 - 1) }
-    let settled = max(previous, expired ?? previous)
+    let handledUntil = max(previous, expired ?? previous)
     let latest = schedule.latest(after: previous, by: now)
-    due = latest.flatMap { $0 > settled ? $0 : nil }
+    due = latest.flatMap { $0 > handledUntil ? $0 : nil }
     next = schedule.next(after: latest ?? previous)
-    self.settled = settled
+    self.handledUntil = handledUntil
   }
 
   var hasMissedMany: Bool {
     guard let due else { return false }
-    let starts = sequence(first: settled, next: schedule.next).dropFirst()
+    let starts = sequence(first: handledUntil, next: schedule.next).dropFirst()
     return starts.prefix(Self.missedStartsMax).allSatisfy { $0 < due }
   }
 
-  private static func schedule(of spec: BatchV1.CronJobSpec) throws(Unreadable) -> CronSchedule {
+  private static func schedule(of spec: BatchV1.CronJobSpec) throws(InvalidSchedule) -> CronSchedule
+  {
     let name = spec.timeZone ?? "UTC"
     guard let zone = ZoneRules.named(name) else {
-      throw Unreadable(
+      throw InvalidSchedule(
         reason: "UnknownTimeZone",
         message: "invalid timeZone: \(GoText.quoted(name)): unknown time zone \(name)")
     }
@@ -52,7 +53,7 @@ struct CronTimetable {
     do {
       return try CronSchedule(text, in: zone)
     } catch {
-      throw Unreadable(
+      throw InvalidSchedule(
         reason: "UnparseableSchedule",
         message: "unparseable schedule: \(GoText.quoted(text)) : \(error.text)")
     }

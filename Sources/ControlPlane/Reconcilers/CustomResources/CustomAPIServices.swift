@@ -4,20 +4,22 @@ public import ReconcilerKit
 import Registry
 import Schemas
 
-/// Keeps an APIService for each version that definitions serve, as kube-apiserver's
-/// autoregistration does. One that lacks its label is somebody's own, and is left alone.
+/// Maintains an APIService for each version that a CRD serves, like kube-apiserver's
+/// autoregistration. APIServices without its label are not modified.
 public struct CustomAPIServices: Reconciler {
   public let name = "crd-autoregistration"
-  /// Each step compares what it replaces, and what is wrong is planned again.
+  /// No leader is needed, because each step compares the objects that it depends on.
   public let electsLeader = false
-  public let fieldManager = DefinitionLife.manager
+  public let fieldManager = CRDLifecycle.manager
   public let collections: [Collection] = [
     .objects(.apiService), .objects(.customResourceDefinition),
   ]
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == .apiService { return [.object(key)] }
     guard let group = APITypes.group(ofDefinition: key.name) else { return [] }

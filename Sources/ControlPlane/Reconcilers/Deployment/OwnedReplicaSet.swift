@@ -3,18 +3,18 @@ import JSON
 import Objects
 import Registry
 
-/// A ReplicaSet of a Deployment, with what a rollout asks of it.
+/// A ReplicaSet of a Deployment, with the fields that a rollout needs.
 struct OwnedReplicaSet {
   let object: StoredObject
   let key: ObjectKey
-  /// What it asks for.
+  /// The desired number of pods (`spec.replicas`).
   let replicas: Int64
   let status: Status
   let minReadySeconds: Int64
-  /// `deployment.kubernetes.io/revision`; 0 where it does not say.
+  /// The value of `deployment.kubernetes.io/revision`, or 0 if it is missing.
   let revision: Int64
 
-  /// What its controller last said (apps/v1 ReplicaSetStatus).
+  /// The last reported status (apps/v1 ReplicaSetStatus).
   struct Status {
     var replicas: Int64
     var ready: Int64
@@ -37,29 +37,31 @@ struct OwnedReplicaSet {
     replicas = set.spec.replicas?.asCount ?? 1
     minReadySeconds = max(0, set.spec.minReadySeconds)
     status = Status(set.status)
-    revision = Self.number(object.meta.annotations[RolloutAnnotation.revision]) ?? 0
+    revision = Self.number(object.meta.annotations[DeploymentAnnotation.revision]) ?? 0
   }
 
   var name: String { key.name }
   var hash: String { object.meta.labels[TemplateHash.label] ?? "" }
   var template: CoreV1.PodTemplateSpec { AppsV1.ReplicaSet(object).spec.template }
   var isBeingDeleted: Bool { object.meta.isBeingDeleted }
-  /// It asks for pods, and gets them: one being deleted gets none.
+  /// Whether the ReplicaSet has replicas and is not being deleted.
   var isActive: Bool { replicas > 0 && !isBeingDeleted }
-  /// `deployment.kubernetes.io/desired-replicas`: the Deployment's number that it was sized for.
-  var desired: Int64? { annotated(RolloutAnnotation.desiredReplicas) }
-  /// `deployment.kubernetes.io/max-replicas`
-  var mostAtDesired: Int64? { annotated(RolloutAnnotation.maxReplicas) }
+  /// The Deployment's replica count when this set was last scaled
+  /// (`deployment.kubernetes.io/desired-replicas`).
+  var desired: Int64? { intAnnotation(DeploymentAnnotation.desiredReplicas) }
+  /// The Deployment's replicas plus surge when this set was last scaled
+  /// (`deployment.kubernetes.io/max-replicas`).
+  var maxAtDesired: Int64? { intAnnotation(DeploymentAnnotation.maxReplicas) }
 
-  /// Its controller knows what it asks for: from then on it has `status.replicas` pods or what it
-  /// asks for, whichever is more.
+  /// Whether its controller has observed the current spec. The set then has at most
+  /// `status.replicas` or `replicas` pods, whichever is greater.
   var isObserved: Bool { status.observedGeneration >= object.meta.generation }
 
-  private func annotated(_ name: String) -> Int64? {
+  private func intAnnotation(_ name: String) -> Int64? {
     Self.number(object.meta.annotations[name]).map { min($0, Int64(Int32.max)) }
   }
 
-  /// A number that is not negative.
+  /// Parses a non-negative integer.
   static func number(_ text: String?) -> Int64? {
     guard let text, let number = Int64(text), number >= 0 else { return nil }
     return number
@@ -67,7 +69,7 @@ struct OwnedReplicaSet {
 }
 
 extension OwnedReplicaSet {
-  /// Older ones first; those of one second by name.
+  /// Orders by creation time, then by name.
   static func isOlder(_ left: OwnedReplicaSet, _ right: OwnedReplicaSet) -> Bool {
     let (leftTime, rightTime) = (left.object.meta.creationTime, right.object.meta.creationTime)
     if leftTime == rightTime { return left.name < right.name }
@@ -78,19 +80,19 @@ extension OwnedReplicaSet {
 }
 
 /// Annotations that a Deployment's controller writes (pkg/controller/deployment/util).
-enum RolloutAnnotation {
+enum DeploymentAnnotation {
   static let revision = "deployment.kubernetes.io/revision"
   static let revisionHistory = "deployment.kubernetes.io/revision-history"
   static let desiredReplicas = "deployment.kubernetes.io/desired-replicas"
   static let maxReplicas = "deployment.kubernetes.io/max-replicas"
   static let changeCause = "kubernetes.io/change-cause"
-  /// Marks the set that an automatic revert returns to.
+  /// Marks the set that an automatic rollback returns to.
   static let fallback = "keelson.dev/last-complete"
 
-  /// Those of a Deployment that its ReplicaSets do not get.
-  static let kept: Set<String> = [
+  /// The Deployment annotations that are not copied to its ReplicaSets.
+  static let notCopied: Set<String> = [
     revision, revisionHistory, desiredReplicas, maxReplicas, fallback,
-    RestartOnChange.noteAnnotation, SteeringOrder.annotation, DeletionProtection.annotation,
+    RestartOnChange.digestsAnnotation, ReplicaOverride.annotation, DeletionProtection.annotation,
     "kubectl.kubernetes.io/last-applied-configuration",
     "deprecated.deployment.rollback.to",
   ]

@@ -4,11 +4,12 @@ public import Objects
 public import ReconcilerKit
 import Registry
 
-/// Restarts a Deployment's pods when a ConfigMap or Secret that their variables come from changes,
-/// since a container keeps the variables of its start. A Deployment asks for this by an annotation.
+/// Restarts a Deployment's pods when a ConfigMap or Secret that provides their environment
+/// variables changes, since containers read them only at startup. An annotation on the Deployment
+/// enables this.
 ///
-/// The digests of its sources are noted on the Deployment. When one differs, the note is also
-/// put into the pod template, and the deployment reconciler does the rest.
+/// The digests of the sources are recorded in an annotation on the Deployment. When one changes,
+/// the annotation is also written to the pod template, which triggers a rollout.
 public struct RestartOnChange: Reconciler {
   public let name = "restart-on-change"
   public let electsLeader = true
@@ -16,51 +17,53 @@ public struct RestartOnChange: Reconciler {
     .objects(.configMap), .objects(.deployment), .objects(.secret),
   ]
 
-  /// Holds `ConfigMap/settings=5c9f7d,Secret/db=none`.
-  static let noteAnnotation = "keelson.dev/variable-sources"
+  /// The annotation with the digests, such as `ConfigMap/settings=5c9f7d,Secret/db=none`.
+  static let digestsAnnotation = "keelson.dev/variable-sources"
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let new, let key = new.objectKey else { return [] }
     if key.kind == .deployment { return Self.sources(of: new).isEmpty ? [] : [.object(key)] }
-    return view.members(of: .deploymentsFollowingSources(namespace: key.namespace))
+    return view.members(of: .deploymentsWatchingConfig(namespace: key.namespace))
       .filter { Self.sources(of: $0).contains(key) }.map { .key($0.key) }
   }
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
-    guard case .key(let place) = key, let deployment = view[place] else { return .nothing }
-    let before = deployment.meta.annotations[Self.noteAnnotation] ?? ""
-    let noted = Dictionary(
+    guard case .key(let storeKey) = key, let deployment = view[storeKey] else { return .nothing }
+    let before = deployment.meta.annotations[Self.digestsAnnotation] ?? ""
+    let recorded = Dictionary(
       before.split(byte: ",").map { (String($0.prefix { $0 != "=" }), String($0)) }
     ) { first, _ in first }
     var changed: [String] = []
-    let note = Self.sources(of: deployment).map { source in
+    let digests = Self.sources(of: deployment).map { source in
       let name = "\(source.kind.name)/\(source.name)"
-      let old = noted[name]
-      // A source that is gone restarts nothing: the new pods might not be able to begin.
+      let old = recorded[name]
+      // A deleted source causes no restart, because the new pods might fail to start.
       guard let object = view[source] else { return old ?? "\(name)=none" }
       let new = "\(name)=\(Self.digest(of: object))"
       if old != nil, old != new { changed.append(name) }
       return new
     }.joined(separator: ",")
-    if note.isEmpty || note == before { return .nothing }
-    // A source that was made just before the Deployment must not be noted as missing.
-    if view.reached < deployment.modRevision { return .waiting(for: deployment.modRevision) }
+    if digests.isEmpty || digests == before { return .nothing }
+    // A source that was created just before the Deployment must not be recorded as missing.
+    if view.syncedRevision < deployment.modRevision { return .waiting(for: deployment.modRevision) }
 
     var updated = AppsV1.Deployment(deployment)
-    updated.metadata.annotations[Self.noteAnnotation] = note
+    updated.metadata.annotations[Self.digestsAnnotation] = digests
     if changed.isEmpty { return Plan([Step([.update(from: deployment, to: updated.json)])]) }
-    updated.spec.template.metadata.annotations[Self.noteAnnotation] = note
-    let event = EventNote(
+    updated.spec.template.metadata.annotations[Self.digestsAnnotation] = digests
+    let event = PlannedEvent(
       regarding: deployment, reason: "SourceChanged",
       message: "Restarting pods: \(changed.joined(separator: ", ")) changed")
     return Plan([Step([.update(from: deployment, to: updated.json)], event: event)])
   }
 
-  /// Empty for a Deployment that has not asked for restarts, or that rolls changes out anyway.
+  /// Returns the watched sources. Empty unless restarts are enabled and rollout-on-change is not.
   private static func sources(of deployment: StoredObject) -> [ObjectKey] {
     let meta = deployment.meta
     guard meta[.restartOnChange] == "true", !meta.isBeingDeleted,
@@ -69,7 +72,8 @@ public struct RestartOnChange: Reconciler {
     return PodSources.keys(of: AppsV1.Deployment(deployment).spec.template.spec, in: meta.namespace)
   }
 
-  /// The uid is mixed in, so that readers of the Deployment cannot test guesses at a Secret.
+  /// The digest is salted with the uid, so that readers of the Deployment cannot brute-force a
+  /// Secret.
   private static func digest(of source: StoredObject) -> String {
     let salt = JSONValue.string(source.meta.uid)
     return TemplateHash.text(

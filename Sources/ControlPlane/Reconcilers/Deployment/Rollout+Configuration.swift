@@ -3,17 +3,17 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Makes a change of configuration a revision, for a Deployment that asks for it.
+/// Turns each change of a ConfigMap or Secret into a new revision, if the Deployment enables this.
 ///
-///     a source changes --> one Txn: a copy of it, and its pin in the template --> a rollout
+///     a source changes --> one Txn: create a copy, and pin it in the template --> a rollout
 ///
-/// A pin moves only when its source changes, not whenever the two differ. So a rollback, which
-/// brings older pins back, holds.
+/// A pin is updated only when its source changes, not whenever the two differ, so that a rollback
+/// to older pins is not undone.
 extension Rollout {
   private typealias Source = ConfigurationPins.Source
 
   private var sources: [Source] {
-    spec.wishes.rollsOnChange ? ConfigurationPins.sources(of: spec.template) : []
+    spec.options.rollsOnChange ? ConfigurationPins.sources(of: spec.template) : []
   }
 
   /// Pins each source to the copy of its latest data.
@@ -23,9 +23,9 @@ extension Rollout {
     return pins
   }
 
-  /// Takes over a copy that one of the revisions pins, and that an earlier Deployment has orphaned
-  /// together with that revision.
-  func copyAdoption() -> Step? {
+  /// Returns the step that adopts a pinned copy, which an earlier Deployment orphaned together with
+  /// its revision.
+  func adoptCopyStep() -> Step? {
     for set in sets {
       for (source, name) in ConfigurationPins(of: set.template).copies.sorted(by: { $0.1 < $1.1 }) {
         guard let copy = view[ObjectKey(source.kind, namespace: key.namespace, name: name)],
@@ -38,29 +38,30 @@ extension Rollout {
     return nil
   }
 
-  /// Returns whether a template pins a copy that is gone, so that its pods could not start.
-  func hasLostCopy(_ template: CoreV1.PodTemplateSpec) -> Bool {
-    ConfigurationPins(of: template).copies.contains { !holds($0.value, for: $0.key) }
+  /// Returns whether a template pins a deleted copy, so that its pods could not start.
+  func hasMissingCopy(_ template: CoreV1.PodTemplateSpec) -> Bool {
+    ConfigurationPins(of: template).copies.contains { !isValidPin($0.value, for: $0.key) }
   }
 
-  private func holds(_ pin: String?, for source: Source) -> Bool {
+  private func isValidPin(_ pin: String?, for source: Source) -> Bool {
     pin == source.name || copies.contains { $0.source == source && $0.name == pin }
   }
 
-  /// Returns the next write that copies and pins need; nil once the template may be rolled out.
-  func configuration(_ random: inout PRNG) -> Step? {
-    // First, since a quota may leave no room for a new copy.
+  /// Returns the next write for copies and pins, or nil once the template can be rolled out.
+  func configurationStep(_ random: inout PRNG) -> Step? {
+    // Unused copies are deleted first, because a quota may not allow another copy.
     if let copy = unusedCopy {
       return Step([.delete(copy.object, DeleteOptions())], guards: [.unchanged(deployment)])
     }
     for source in sources {
-      if let step = change(of: source, &random) { return step }
+      if let step = sourceChangeStep(of: source, &random) { return step }
     }
-    return repinning()
+    return repinStep()
   }
 
-  /// A source that is gone is no change: pods go on with its last copy.
-  private func change(of source: Source, _ random: inout PRNG) -> Step? {
+  /// Returns the step that copies a changed source. If a source is deleted, pods keep using its
+  /// last copy.
+  private func sourceChangeStep(of source: Source, _ random: inout PRNG) -> Step? {
     let own = copies.filter { $0.source == source }
     guard let original = view[ObjectKey(source.kind, namespace: key.namespace, name: source.name)],
       own.last?.hasData(of: original) != true
@@ -68,13 +69,13 @@ extension Rollout {
     let version = (own.last?.version ?? 0) + 1
     let name: String
     let intent: Intent
-    // Data that comes back finds its copy again, and with it its ReplicaSet.
-    if let known = own.first(where: { $0.hasData(of: original) }) {
-      var copy = AnyKind.Object(known.object)
+    // If the data matches an earlier copy, that copy and its ReplicaSet are reused.
+    if let existing = own.first(where: { $0.hasData(of: original) }) {
+      var copy = AnyKind.Object(existing.object)
       copy.metadata.annotations[ConfigurationCopy.versionAnnotation] = String(version)
-      (name, intent) = (known.name, .update(from: known.object, to: copy.json))
+      (name, intent) = (existing.name, .update(from: existing.object, to: copy.json))
     } else {
-      // A name made from the data would let readers of the Deployment test guesses at a Secret.
+      // A name derived from the data would let readers of the Deployment brute-force a Secret.
       name = ObjectNames.generated(source.name + "-", &random)
       let json = ConfigurationCopy.json(
         of: original, named: name, version: version, owner: .controller(deployment, key))
@@ -84,21 +85,21 @@ extension Rollout {
     guard pins.copies.updateValue(name, forKey: source) != name else {
       return Step([intent], guards: [.unchanged(original), .unchanged(deployment)])
     }
-    let event = EventNote(
+    let event = PlannedEvent(
       regarding: deployment, reason: "SourceChanged",
       message: "Rolling out pods that use \(name), an immutable copy of \(source)")
-    return Step([intent, writing(pins)], guards: [.unchanged(original)], event: event)
+    return Step([intent, updateIntent(pins)], guards: [.unchanged(original)], event: event)
   }
 
-  /// Drops the pins of sources that are used no longer, and replaces those that name no copy.
-  /// A source that has never been there is pinned to itself, which a rollback can return to.
-  private func repinning() -> Step? {
-    let (present, latest) = (ConfigurationPins(of: spec.template), latestPins)
+  /// Removes the pins of unused sources, and replaces those whose copy is missing. A source that
+  /// has never existed is pinned to itself, so that a rollback can return to that state.
+  private func repinStep() -> Step? {
+    let (current, latest) = (ConfigurationPins(of: spec.template), latestPins)
     var pins = ConfigurationPins()
-    var event: EventNote?
+    var event: PlannedEvent?
     for source in sources {
-      let pin = present.copies[source]
-      guard !holds(pin, for: source) else {
+      let pin = current.copies[source]
+      guard !isValidPin(pin, for: source) else {
         pins.copies[source] = pin
         continue
       }
@@ -109,16 +110,17 @@ extension Rollout {
         "\(pin), the immutable copy of \(source) that the pod template uses, was deleted; "
           + "using the latest data instead")
     }
-    return pins == present ? nil : Step([writing(pins)], event: event)
+    return pins == current ? nil : Step([updateIntent(pins)], event: event)
   }
 
-  private func writing(_ pins: ConfigurationPins) -> Intent {
+  private func updateIntent(_ pins: ConfigurationPins) -> Intent {
     var updated = AppsV1.Deployment(deployment)
     pins.write(into: &updated.spec.template)
     return .update(from: deployment, to: updated.json)
   }
 
-  /// A copy stays while a revision pins it, or while it is the latest of a pinned source.
+  /// A copy that can be deleted: no revision pins it, and it is not the latest copy of a pinned
+  /// source.
   private var unusedCopy: ConfigurationCopy? {
     if copies.isEmpty { return nil }
     let revisions = ([spec.template] + sets.map(\.template)).map(ConfigurationPins.init(of:))

@@ -4,45 +4,45 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// The value that tells a node of a pod. Beside the pod's metadata and spec it holds what the node
-/// needs of objects that it may not read:
+/// The desired state of a pod, as sent to its node. Besides the pod's metadata and spec, it
+/// contains data from objects that the node may not read:
 ///
-///     node            the Node's labels, for a pod that chooses its nodes
-///     services        the Services that its variables name; see `ServiceLinks`
+///     node            the Node's labels, for a pod with node constraints
+///     services        the Services for its environment variables; see `ServiceLinks`
 ///     runtimeHandler  the handler of its RuntimeClass
 ///     podSecurity     the level that its namespace enforces, which rules out a host process
-///     claims          by claim: the volume that it is bound to, or why it cannot be used
-///     resourceClaims  by entry: the ResourceClaim and its devices, or why it cannot be used
+///     claims          per claim: its bound volume, or the reason why it cannot be used
+///     resourceClaims  per entry: the ResourceClaim and its devices, or why it cannot be used
 ///
-/// Each of these stays as it is once it is known, since containers may have begun with it.
+/// These fields do not change once they are set, since containers may have started with them.
 ///
-/// `csiDrivers` has the spec of each CSIDriver that the pod's volumes name.
+/// `csiDrivers` has the spec of each CSIDriver that the pod's volumes use.
 ///
-/// `origin` is for the record that the node keeps once the pod is gone. It holds the uid of the
-/// namespace, the controller, and the reason of a preemption or an eviction.
+/// `origin` is for the record that the node retains after the pod is deleted. It contains the
+/// namespace's uid, the controller, and the reason for a preemption or eviction.
 ///
-/// A deletion may come with `drainSeconds`, which `DrainReconciler` takes away again. That
-/// reconciler also adds `drained`.
+/// A deletion may include `drainSeconds`, which `DrainReconciler` later removes. That reconciler
+/// also adds `drained`.
 struct DesiredPod {
   private(set) var value = JSONObject()
-  /// The state of the objects that the value follows from.
+  /// Guards on the objects that the value was derived from.
   private(set) var guards: [Guard]
   private let pod: StoredObject
   private let node: ObjectKey
   private let view: ClusterView
 
-  /// Notes for people, of no use to a node.
+  /// Annotations that are only meant for users, and are not sent to the node.
   private static let unsentAnnotations = [
     "kubectl.kubernetes.io/last-applied-configuration", Scheduler.verdictsAnnotation,
   ]
-  /// A claim costs two of a transaction's 128 compares. Each write is followed by a plan for the
-  /// rest.
+  /// Each claim uses two of a transaction's 128 compares. The remaining claims are handled by later
+  /// plans.
   private static let claimsPerStepMax = 30
   private static let driversPerStepMax = 2
   private static let resourceClaimsPerStepMax = 1
 
-  /// `told` is the value that the node has so far.
-  init(_ pod: StoredObject, on node: String, told: JSONObject?, in view: ClusterView) {
+  /// `previous` is the currently stored desired state, if any.
+  init(_ pod: StoredObject, on node: String, previous: JSONObject?, in view: ClusterView) {
     self.pod = pod
     self.node = ObjectKey(.node, name: node)
     self.view = view
@@ -51,24 +51,30 @@ struct DesiredPod {
     value["kind"] = "Pod"
     value["metadata"] = metadata.value
     value["spec"] = source.spec.value
-    value["node"] = told == nil ? nodeLabels() : told?["node"]
-    value[ServiceLinks.member] = services(told: told)
-    value["runtimeHandler"] = told?["runtimeHandler"] ?? runtimeHandler()
-    value["podSecurity"] = told == nil ? podSecurityLevel() : told?["podSecurity"]
-    value["claims"] = claims(told: told?["claims"]?.object ?? JSONObject())
-    value["csiDrivers"] = csiDrivers(told: told?["csiDrivers"]?.object ?? JSONObject())
-    value["resourceClaims"] = resourceClaims(told: told?["resourceClaims"]?.object ?? JSONObject())
-    // During an upgrade an older dispatcher removes it, and the two must not write in turns.
-    if told == nil || told?["origin"] != nil { value["origin"] = origin(told: told?["origin"]) }
-    value[PodDrain.field] = told.flatMap(drainSeconds)
-    value[PodDrain.confirmation] = told?[PodDrain.confirmation]
+    value["node"] = previous == nil ? nodeLabels() : previous?["node"]
+    value[ServiceLinks.member] = services(previous: previous)
+    value["runtimeHandler"] = previous?["runtimeHandler"] ?? runtimeHandler()
+    value["podSecurity"] = previous == nil ? podSecurityLevel() : previous?["podSecurity"]
+    value["claims"] = claims(previous: previous?["claims"]?.object ?? JSONObject())
+    value["csiDrivers"] = csiDrivers(previous: previous?["csiDrivers"]?.object ?? JSONObject())
+    value["resourceClaims"] = resourceClaims(
+      previous: previous?["resourceClaims"]?.object ?? JSONObject())
+    // During an upgrade, an older dispatcher removes this field. The two must not keep overwriting
+    // each other.
+    if previous == nil || previous?["origin"] != nil {
+      value["origin"] = origin(previous: previous?["origin"])
+    }
+    value[PodDrain.delayField] = previous.flatMap(drainSeconds)
+    value[PodDrain.drainedField] = previous?[PodDrain.drainedField]
   }
 
   private var source: CoreV1.Pod { CoreV1.Pod(pod) }
 
-  /// It is decided once, in the write that tells the node of the deletion.
-  private func drainSeconds(told: JSONObject) -> JSONValue? {
-    if CoreV1.Pod(told).metadata.deletionTimestamp != nil { return told[PodDrain.field] }
+  /// Computed once, in the write that notifies the node of the deletion.
+  private func drainSeconds(previous: JSONObject) -> JSONValue? {
+    if CoreV1.Pod(previous).metadata.deletionTimestamp != nil {
+      return previous[PodDrain.delayField]
+    }
     return PodDrain(pod: pod, view: view).seconds.map { .number($0) }
   }
 
@@ -83,9 +89,9 @@ struct DesiredPod {
     return sent
   }
 
-  /// The namespace needs no guard: a view that lags is made up for at the pod's next change.
-  private func origin(told: JSONValue?) -> JSONValue {
-    var origin = told?.object ?? JSONObject()
+  /// The namespace needs no guard: a stale value is corrected at the pod's next change.
+  private func origin(previous: JSONValue?) -> JSONValue {
+    var origin = previous?.object ?? JSONObject()
     if let namespace = view[ObjectKey(.namespace, name: pod.meta.namespace)] {
       origin["namespaceUID"] = .string(namespace.meta.uid)
     }
@@ -98,7 +104,9 @@ struct DesiredPod {
   }
 
   private mutating func nodeLabels() -> JSONValue? {
-    guard pod.pod?.demands.choosesNodes == true, let object = read(node) else { return nil }
+    guard pod.pod?.requirements.hasNodeConstraints == true, let object = read(node) else {
+      return nil
+    }
     return ["labels": AnyKind.Object(object).metadata.labels.value]
   }
 
@@ -115,19 +123,19 @@ struct DesiredPod {
       JSONValue.string)
   }
 
-  /// Reads an object, and makes the write depend on its being so, or absent, in the store.
+  /// Reads an object, and adds a guard that it is unchanged, or still absent, in the store.
   private mutating func read(_ key: ObjectKey) -> StoredObject? {
-    guards.append(.asSeen(key, in: view))
+    guards.append(.unchangedOrAbsent(key, in: view))
     return view[key]
   }
 
   // MARK: - Services
 
-  private func services(told: JSONObject?) -> JSONValue? {
+  private func services(previous: JSONObject?) -> JSONValue? {
     let canExpand = view[.actualNode(node.name)].map(Self.expandsServiceLinks) == true
     // A wildcard is replaced if the node's agent has been downgraded.
-    if let told, canExpand || told[ServiceLinks.member]?[ServiceLinks.wildcard] == nil {
-      return told[ServiceLinks.member]
+    if let previous, canExpand || previous[ServiceLinks.member]?[ServiceLinks.wildcard] == nil {
+      return previous[ServiceLinks.member]
     }
     var links = JSONObject()
     var all = view[ObjectKey(.service, namespace: "default", name: "kubernetes")].map { [$0] } ?? []
@@ -151,28 +159,28 @@ struct DesiredPod {
 
   // MARK: - Claims
 
-  private mutating func claims(told: JSONObject) -> JSONValue? {
-    var claims = told
-    var left = Self.claimsPerStepMax
+  private mutating func claims(previous: JSONObject) -> JSONValue? {
+    var claims = previous
+    var remaining = Self.claimsPerStepMax
     for name in pod.pod?.claims ?? []
-    where left > 0 && told[name]?["volume"] == nil {
+    where remaining > 0 && previous[name]?["volume"] == nil {
       let before = guards
       claims[name] = claim(name)
-      if claims[name] == told[name] { guards = before } else { left -= 1 }
+      if claims[name] == previous[name] { guards = before } else { remaining -= 1 }
     }
     return claims.isEmpty ? nil : .object(claims)
   }
 
-  private mutating func resourceClaims(told: JSONObject) -> JSONValue? {
-    var claims = told
-    var left = Self.resourceClaimsPerStepMax
+  private mutating func resourceClaims(previous: JSONObject) -> JSONValue? {
+    var claims = previous
+    var remaining = Self.resourceClaimsPerStepMax
     let entries = pod.pod?.resourceClaims ?? []
-    for entry in entries where left > 0 && told[entry.name]?["uid"] == nil {
+    for entry in entries where remaining > 0 && previous[entry.name]?["uid"] == nil {
       let before = guards
       claims[entry.name] = resourceClaim(entry)
-      if claims[entry.name] == told[entry.name] { guards = before } else { left -= 1 }
+      if claims[entry.name] == previous[entry.name] { guards = before } else { remaining -= 1 }
     }
-    // The node waits for every entry of the spec, also for one that needs no claim.
+    // The node waits for every entry in the spec, including those that need no claim.
     let needed = Set(entries.map(\.name))
     for entry in source.spec.resourceClaims where !needed.contains(entry.name) {
       claims[entry.name] = ["uid": ""]
@@ -208,16 +216,16 @@ struct DesiredPod {
   }
 
   /// A spec stays after its CSIDriver is deleted, so that the pod's volumes remain valid.
-  private mutating func csiDrivers(told: JSONObject) -> JSONValue? {
-    var drivers = told
-    var left = Self.driversPerStepMax
-    for name in Self.csiDriverNames(of: value).sorted() where left > 0 {
+  private mutating func csiDrivers(previous: JSONObject) -> JSONValue? {
+    var drivers = previous
+    var remaining = Self.driversPerStepMax
+    for name in Self.csiDriverNames(of: value).sorted() where remaining > 0 {
       guard let driver = view[ObjectKey(.csiDriver, name: name)],
-        case let spec = StorageV1.CSIDriver(driver).spec.value, spec != told[name]
+        case let spec = StorageV1.CSIDriver(driver).spec.value, spec != previous[name]
       else { continue }
       guards.append(.unchanged(driver))
       drivers[name] = spec
-      left -= 1
+      remaining -= 1
     }
     return drivers.isEmpty ? nil : .object(drivers)
   }
@@ -230,7 +238,7 @@ struct DesiredPod {
       let claim = VolumeClaim(read(key))
     else { return problem("not found") }
     if claim.meta.isBeingDeleted { return problem("is being deleted") }
-    if let complaint = claim.complaint(against: pod) { return ["problem": .string(complaint)] }
+    if let reason = claim.ownershipError(forPod: pod) { return ["problem": .string(reason)] }
     guard !claim.volumeName.isEmpty, let volume = PersistentVolume(read(claim.volumeKey)),
       volume.isReserved(for: claim)
     else { return problem("is not bound; run 'kubectl describe pvc' for the reason") }
@@ -239,7 +247,8 @@ struct DesiredPod {
     {
       return problem("is bound to \(volume.name), whose nodeAffinity excludes \(node.name)")
     }
-    // The rest says how to mount it, and the node refuses what it does not know of that.
+    // The remaining fields describe how to mount the volume. The node rejects fields that it does
+    // not know.
     var mount = volume.spec
     (mount.accessModes, mount.capacity, mount.claimRef, mount.nodeAffinity) = ([], .empty, nil, nil)
     (mount.persistentVolumeReclaimPolicy, mount.storageClassName) = ("", "")

@@ -3,9 +3,9 @@ import NetworkModel
 public import Objects
 public import ReconcilerKit
 
-/// Keeps the EndpointSlices of Services that select pods (kube-controller-manager's
-/// endpointslice controller). Slices that others made are left alone; what a Service leaves behind
-/// when it goes is garbage of its own.
+/// Maintains the EndpointSlices of Services with a selector (kube-controller-manager's
+/// endpointslice controller). Slices of other managers are not modified. The garbage collector
+/// removes the slices of a deleted Service.
 public struct EndpointSliceReconciler: Reconciler {
   public let name = "endpointslice"
   public let electsLeader = true
@@ -22,9 +22,11 @@ public struct EndpointSliceReconciler: Reconciler {
 
   public init() {}
 
-  // MARK: - What matters
+  // MARK: - Watched changes
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let object = new ?? old, let key = object.objectKey else { return [] }
     switch key.kind {
     case .service: return [.object(key)]
@@ -54,14 +56,15 @@ public struct EndpointSliceReconciler: Reconciler {
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
-    guard case .key(let place) = key, let service = view[place], !service.meta.isBeingDeleted,
+    guard case .key(let serviceKey) = key, let service = view[serviceKey],
+      !service.meta.isBeingDeleted,
       service.objectKey?.kind == .service
     else { return .nothing }
     let all = Self.slices(of: service, in: view)
     let own = all.filter { $0.meta.labels[Self.managerLabel] == Self.manager }
     guard let pods = ServicePods(service) else {
-      // The slices of a former selector carry the traffic until others are there. Kubernetes keeps
-      // them forever, and so sends clients to pods that are gone.
+      // After a selector is removed, its slices keep serving traffic until other slices exist.
+      // Kubernetes keeps them forever, and so sends clients to deleted pods.
       guard own.count < all.count || CoreV1.Service(service).spec.type == "ExternalName" else {
         return .nothing
       }
@@ -72,10 +75,11 @@ public struct EndpointSliceReconciler: Reconciler {
       groups: pods.groups(in: view))
     var steps: [Step] = []
     for family in pods.families {
-      let wanted = Self.wanted(pods, family, in: view)
+      let desiredEndpoints = Self.desiredEndpoints(pods, family, in: view)
       let packing = SlicePacking(
         owner, family: family,
-        slices: own.filter { DiscoveryV1.EndpointSlice($0).addressType == family }, wanted: wanted)
+        slices: own.filter { DiscoveryV1.EndpointSlice($0).addressType == family },
+        desired: desiredEndpoints)
       steps += packing.steps(random: &context.random)
     }
     for slice in own
@@ -94,17 +98,17 @@ public struct EndpointSliceReconciler: Reconciler {
       .filter { !$0.meta.isBeingDeleted }
   }
 
-  /// The endpoints by the ports that they have.
-  private static func wanted(
+  /// Returns the desired endpoints, grouped by ports.
+  private static func desiredEndpoints(
     _ pods: ServicePods, _ family: String, in view: ClusterView
   ) -> [EndpointPorts: [DiscoveryV1.Endpoint]] {
-    var wanted: [EndpointPorts: [DiscoveryV1.Endpoint]] = [:]
+    var desiredEndpoints: [EndpointPorts: [DiscoveryV1.Endpoint]] = [:]
     for pod in pods.pods(in: view) {
       guard let address = ServicePods.address(of: pod, family) else { continue }
-      wanted[EndpointPorts(pods.ports(on: pod)), default: []]
+      desiredEndpoints[EndpointPorts(pods.ports(on: pod)), default: []]
         .append(endpoint(pod, address, pods, in: view))
     }
-    return wanted
+    return desiredEndpoints
   }
 
   private static func endpoint(

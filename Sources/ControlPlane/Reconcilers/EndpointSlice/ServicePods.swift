@@ -4,8 +4,8 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// A Service that selects pods, and what of them stands behind it. Both reconcilers of endpoints
-/// read pods through this.
+/// A Service with a selector, and the pods that back it. Shared by the Endpoints and EndpointSlice
+/// reconcilers.
 struct ServicePods {
   let service: StoredObject
   let key: ObjectKey
@@ -14,7 +14,8 @@ struct ServicePods {
 
   static let headlessLabel = "service.kubernetes.io/headless"
 
-  /// Nil for what is no Service with a selector: others say where such a one leads.
+  /// Returns nil unless the object is a Service with a selector. The endpoints of other Services
+  /// are managed externally.
   init?(_ service: StoredObject) {
     let spec = CoreV1.Service(service).spec
     guard let key = service.objectKey, key.kind == .service, spec.type != "ExternalName" else {
@@ -33,14 +34,14 @@ struct ServicePods {
   /// The Service's IP families, by default IPv4.
   var families: [String] { spec.ipFamilies.isEmpty ? ["IPv4"] : spec.ipFamilies }
 
-  /// Returns the selected pods that have an address and have not ended, sorted by name.
+  /// Returns the selected pods that have an IP address and are not terminal, sorted by name.
   func pods(in view: ClusterView) -> [StoredObject] {
     view.objects(.pod, in: key.namespace, matching: selector).filter {
-      $0.pod?.hasEnded == false && !Self.addresses(of: $0).isEmpty
+      $0.pod?.isTerminal == false && !Self.addresses(of: $0).isEmpty
     }
   }
 
-  /// Returns the group of each pod by its uid, if the Service weighs groups of pods.
+  /// Returns the group of each pod by uid, if the Service has traffic weights.
   func groups(in view: ClusterView) -> [String: String] {
     let text = service.meta.annotations[TrafficWeights.annotation]
     guard let weights = text.flatMap(TrafficWeights.init) else { return [:] }
@@ -61,21 +62,21 @@ struct ServicePods {
     }
   }
 
-  /// The pod's first address of a family.
+  /// Returns the pod's first IP address of a family.
   static func address(of pod: StoredObject, _ family: String) -> String? {
     addresses(of: pod).first { Self.family(of: $0) == family }
   }
 
   static func family(of address: String) -> String { address.contains(":") ? "IPv6" : "IPv4" }
 
-  /// A pod has a name of its own within the Service that its `subdomain` names.
+  /// Returns a pod's hostname if its `subdomain` is the name of this Service.
   func hostname(of pod: StoredObject) -> String? {
     let spec = CoreV1.Pod(pod).spec
     return !spec.hostname.isEmpty && spec.subdomain == key.name ? spec.hostname : nil
   }
 
-  /// The numbers that the Service's ports have on a pod: a port with a name that the pod does not
-  /// know is left out (endpoint-slice-controller FindPort).
+  /// Resolves the Service's target ports on a pod. Named ports that the pod does not have are
+  /// omitted (endpoint-slice-controller FindPort).
   func ports(on pod: StoredObject) -> [EndpointPort] {
     var named: [[String]: Int64]?
     return spec.ports.compactMap { port in
@@ -90,7 +91,7 @@ struct ServicePods {
       }
       return number.map {
         EndpointPort(
-          name: port.name, number: $0, transport: transport, application: port.appProtocol)
+          name: port.name, number: $0, transport: transport, appProtocol: port.appProtocol)
       }
     }
   }
@@ -106,22 +107,23 @@ struct ServicePods {
     return numbers
   }
 
-  /// Labels of what is made for the Service: its own, and whether it has an address.
-  func labels(_ own: [(String, String)]) -> StringMap {
+  /// Returns the labels for the Service's endpoint objects: the Service's labels, the headless
+  /// label and `extra`.
+  func labels(_ extra: [(String, String)]) -> StringMap {
     var labels = StringMap(service.meta.labels)
     labels[Self.headlessLabel] = isHeadless ? "" : nil
-    for (name, value) in own { labels[name] = value }
+    for (name, value) in extra { labels[name] = value }
     return labels
   }
 
-  // MARK: - What matters
+  // MARK: - Watched changes
 
-  /// The Services whose endpoints a change of a pod can change.
+  /// Returns the Services whose endpoints a pod change can affect.
   static func keys(
     ofPod old: StoredObject?, _ new: StoredObject?, in view: ClusterView
   ) -> [WorkKey] {
     guard let pod = new ?? old, let namespace = pod.objectKey?.namespace else { return [] }
-    if let old, let new, looksSame(old, new) { return [] }
+    if let old, let new, hasSameEndpointState(old, new) { return [] }
     // A pod without an IP address cannot be an endpoint.
     let versions = [old, new].compactMap(\.self).filter { !addresses(of: $0).isEmpty }
     var labels = versions.map(\.meta.labels)
@@ -130,11 +132,11 @@ struct ServicePods {
       .map { .key($0.key) }
   }
 
-  private static func looksSame(_ old: StoredObject, _ new: StoredObject) -> Bool {
+  private static func hasSameEndpointState(_ old: StoredObject, _ new: StoredObject) -> Bool {
     old.meta.uid == new.meta.uid && old.meta.labels == new.meta.labels
       && old.meta.isBeingDeleted == new.meta.isBeingDeleted
       && old.pod?.isReady == new.pod?.isReady && old.pod?.node == new.pod?.node
-      && old.pod?.hasEnded == new.pod?.hasEnded && addresses(of: old) == addresses(of: new)
+      && old.pod?.isTerminal == new.pod?.isTerminal && addresses(of: old) == addresses(of: new)
   }
 }
 
@@ -143,11 +145,11 @@ struct EndpointPort: Hashable {
   let name: String
   let number: Int64
   let transport: String
-  let application: String?
+  let appProtocol: String?
 
   var view: DiscoveryV1.EndpointPort {
     DiscoveryV1.EndpointPort {
-      ($0.name, $0.protocol, $0.port, $0.appProtocol) = (name, transport, number, application)
+      ($0.name, $0.protocol, $0.port, $0.appProtocol) = (name, transport, number, appProtocol)
     }
   }
 
@@ -156,14 +158,14 @@ struct EndpointPort: Hashable {
     guard let number = port.port else { return nil }
     self.init(
       name: port.name ?? "", number: number, transport: port.protocol ?? "TCP",
-      application: port.appProtocol)
+      appProtocol: port.appProtocol)
   }
 
-  init(name: String, number: Int64, transport: String, application: String?) {
+  init(name: String, number: Int64, transport: String, appProtocol: String?) {
     self.name = name
     self.number = number
     self.transport = transport
-    self.application = application
+    self.appProtocol = appProtocol
   }
 }
 
@@ -176,7 +178,7 @@ struct EndpointPorts: Hashable, Comparable {
   }
 
   private static func rank(_ port: EndpointPort) -> (String, String, Int64, String) {
-    (port.name, port.transport, port.number, port.application ?? "")
+    (port.name, port.transport, port.number, port.appProtocol ?? "")
   }
 
   static func < (left: EndpointPorts, right: EndpointPorts) -> Bool {

@@ -7,7 +7,7 @@ import ReconcilerKit
 /// The keys `/nodes/<node>/desired/ingress/<name>`. The name is `<namespace>.<name>` for an
 /// Ingress, and `<plural>_<namespace>.<name>` for an object of Gateway API.
 enum NodeRecords {
-  /// A transaction of the store holds three times as much.
+  /// The size limit of a record: one third of a store transaction's limit.
   static let bytesMax = 512 << 10
 
   static func name(of key: ObjectKey) -> String {
@@ -33,16 +33,18 @@ enum NodeRecords {
     }
   }
 
-  /// Returns the steps that give these nodes an object's records, and remove them from all others.
+  /// Returns the steps that write an object's records to these nodes, and remove them from all
+  /// others.
   static func steps(_ records: [String: IngressRecord], of key: ObjectKey, in view: ClusterView)
     -> [Step]
   {
     view.objects(.node).compactMap { node in
-      let place = StoreKey.desiredIngress(node: node.meta.name, name: name(of: key))
+      let recordKey = StoreKey.desiredIngress(node: node.meta.name, name: name(of: key))
       guard let json = records[node.meta.name]?.json else {
-        return view[place].map { Step([.remove($0)]) }
+        return view[recordKey].map { Step([.remove($0)]) }
       }
-      return view[place]?.json == json ? nil : Step([.put(place, json, from: view[place])])
+      return view[recordKey]?.json == json
+        ? nil : Step([.put(recordKey, json, from: view[recordKey])])
     }
   }
 
@@ -54,12 +56,14 @@ enum NodeRecords {
     let keys: [ObjectKey]
     switch (new ?? old)?.key {
     case .object(let key)? where key.kind == .node:
-      keys = kinds.allSatisfy { view.count(of: $0) == 0 } || isAlike(old, new) ? [] : all
+      keys =
+        kinds.allSatisfy { view.count(of: $0) == 0 } || hasSameServingState(old, new) ? [] : all
     case .object(let key)? where key.kind == .namespace:
       let name = HostReservations.annotation
       keys = old?.meta.annotations[name] == new?.meta.annotations[name] ? [] : all
     case .object(ACMENames.account)?: keys = all
-    case .object(let key)?: keys = view.members(of: .ingresses(naming: key)).compactMap(\.objectKey)
+    case .object(let key)?:
+      keys = view.members(of: .ingresses(referencing: key)).compactMap(\.objectKey)
     case .actualProxy?: keys = old == nil ? all : []
     case .desiredIngress(_, let name)?: keys = [name].compactMap(owner)
     case .actualIngress(let node)?:
@@ -75,7 +79,7 @@ enum NodeRecords {
     return keys.filter { kinds.contains($0.kind) }.map(WorkKey.object)
   }
 
-  private static func isAlike(_ old: StoredObject?, _ new: StoredObject?) -> Bool {
+  private static func hasSameServingState(_ old: StoredObject?, _ new: StoredObject?) -> Bool {
     guard let old, let new else { return false }
     return old.meta.labels == new.meta.labels && old.meta.annotations == new.meta.annotations
       && old.node?.isReady == new.node?.isReady

@@ -2,18 +2,18 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The finalizer that keeps a pod until its Job has counted it, and its removal from strays: pods
-/// that no Job will count any more.
+/// Manages the finalizer that retains a pod until its Job has counted it, and removes it from
+/// orphans: pods that no Job will count.
 enum JobTracking {
   static func isTracked(_ pod: StoredObject) -> Bool {
-    pod.meta.finalizers.contains(ObjectTies.jobFinalizer)
+    pod.meta.finalizers.contains(ObjectIndexFields.jobFinalizer)
   }
 
   /// Returns the pod with or without the finalizer.
   static func setting(_ isTracked: Bool, in pod: CoreV1.Pod) -> CoreV1.Pod {
     var pod = pod
-    let others = pod.metadata.finalizers.filter { $0 != ObjectTies.jobFinalizer }
-    pod.metadata.finalizers = others + (isTracked ? [ObjectTies.jobFinalizer] : [])
+    let others = pod.metadata.finalizers.filter { $0 != ObjectIndexFields.jobFinalizer }
+    pod.metadata.finalizers = others + (isTracked ? [ObjectIndexFields.jobFinalizer] : [])
     return pod
   }
 
@@ -21,24 +21,26 @@ enum JobTracking {
     Step([.update(from: pod, to: setting(isTracked, in: CoreV1.Pod(pod)).json)], guards: guards)
   }
 
-  /// Returns whether a Job is over, so that it counts no more pods.
+  /// Returns whether a Job is finished or being deleted, so that it counts no more pods.
   static func hasStoppedCounting(_ job: StoredObject) -> Bool {
-    job.meta.isBeingDeleted || JobEnd(job) != nil
+    job.meta.isBeingDeleted || JobCompletion(job) != nil
   }
 
-  /// Returns whether a pod has the finalizer although its Job is gone, over or its owner no longer.
-  static func isStray(_ pod: StoredObject, in view: ClusterView) -> Bool {
+  /// Returns whether a pod has the finalizer although its Job is deleted, finished or no longer its
+  /// owner.
+  static func isOrphan(_ pod: StoredObject, in view: ClusterView) -> Bool {
     guard isTracked(pod) else { return false }
     if let job = ControllerRefManager.controller(of: pod, .job, in: view) {
       return hasStoppedCounting(job) && !JobSpec.isManagedElsewhere(job)
     }
-    // Operators of other kinds of batch work count their pods by the same finalizer.
+    // Operators for other kinds of batch workloads use the same finalizer.
     guard let owner = pod.meta.controller else { return true }
-    return Kind.kept(apiVersion: owner.apiVersion, name: owner.kind) != nil
+    return Kind.stored(apiVersion: owner.apiVersion, name: owner.kind) != nil
   }
 
-  /// Lets a stray go. The store compares its Job's key, since the view may not have the Job yet.
-  static func release(stray pod: StoredObject, in view: ClusterView) -> Step {
+  /// Removes the finalizer from an orphan. The step compares the Job's key, because the view may
+  /// not have the Job yet.
+  static func release(orphan pod: StoredObject, in view: ClusterView) -> Step {
     var guards: [Guard] = []
     if let owner = pod.meta.controller, owner.kind == Kind.job.name, let own = pod.objectKey {
       let key = StoreKey.object(ObjectKey(.job, namespace: own.namespace, name: owner.name))

@@ -3,10 +3,10 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Deletes a Job and its pods `ttlSecondsAfterFinished` after it has finished, whoever manages it
-/// (kube-controller-manager's ttl-after-finished controller).
+/// Deletes a Job and its pods `ttlSecondsAfterFinished` after it has finished, regardless of its
+/// manager (kube-controller-manager's ttl-after-finished controller).
 ///
-/// The deletion compares the Job, so a time to live that is raised at the last moment holds.
+/// The deletion compares the Job, so a last-moment increase of the TTL is respected.
 public struct JobExpiry: WorkloadController {
   public let name = "ttl-after-finished"
   public let kind = Kind.job
@@ -17,10 +17,10 @@ public struct JobExpiry: WorkloadController {
   public func plan(for job: StoredObject, in view: ClusterView, context: inout PlanContext) -> Plan
   {
     guard let seconds = BatchV1.Job(job).spec.ttlSecondsAfterFinished?.asCount,
-      !job.meta.isBeingDeleted, let expiry = JobEnd(job)?.time?.adding(seconds: seconds)
+      !job.meta.isBeingDeleted, let expiry = JobCompletion(job)?.time?.adding(seconds: seconds)
     else { return .nothing }
     let deletion = Plan([Step([.delete(job, DeleteOptions(propagation: .foreground))])])
     if context.plantedBug.is(.expiredEarly) { return deletion }
-    return expiry <= context.now ? deletion : Plan(lookAgain: context.wait(until: expiry))
+    return expiry <= context.now ? deletion : Plan(requeueAfter: context.wait(until: expiry))
   }
 }

@@ -2,42 +2,42 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The Endpoints and EndpointSlices of the Service `kubernetes`: one slice for each port that API
-/// servers have, the first of them under the Service's own name.
+/// The Endpoints and EndpointSlices of the `kubernetes` Service: one slice per API server port. The
+/// first slice has the Service's name.
 ///
-/// Servers that listen on a host's loopback are reached from that host only: they are said to be on
-/// a node whose own address it is, and left out until there is one.
+/// A server that listens on a loopback address is only reachable from its host. It is attributed to
+/// a node with that address, and omitted until there is one.
 struct APIServerEndpoints {
   private static let serviceLabel = EndpointSliceReconciler.serviceLabel
   private static let skipLabel = EndpointsMirror.skipLabel
   private static var service: ObjectKey { KubernetesServiceReconciler.key }
 
-  /// One port, and the addresses that have it.
+  /// A port, and the server addresses that use it.
   private struct Group {
     let port: Int64
-    var places: [Place]
+    var servers: [ServerAddress]
   }
 
-  private struct Place {
+  private struct ServerAddress {
     let address: String
     let node: String?
   }
 
   private let view: ClusterView
-  /// In the order in which the servers were named.
+  /// In the order in which the servers were configured.
   private var groups: [Group] = []
 
-  init(_ endpoints: [APIServerFacts.Endpoint], in view: ClusterView) {
+  init(_ endpoints: [APIServerInfo.Endpoint], in view: ClusterView) {
     self.view = view
     for endpoint in endpoints {
       let isLoopback = endpoint.address.hasPrefix("127.") || endpoint.address == "::1"
       let node = isLoopback ? Self.node(at: endpoint.address, in: view) : nil
       guard !isLoopback || node != nil else { continue }
-      let place = Place(address: endpoint.address, node: node)
+      let server = ServerAddress(address: endpoint.address, node: node)
       if let known = groups.firstIndex(where: { $0.port == endpoint.port }) {
-        groups[known].places.append(place)
+        groups[known].servers.append(server)
       } else {
-        groups.append(Group(port: endpoint.port, places: [place]))
+        groups.append(Group(port: endpoint.port, servers: [server]))
       }
     }
   }
@@ -51,7 +51,7 @@ struct APIServerEndpoints {
     return node?.meta.name
   }
 
-  /// A slice that this type wrote, by its name.
+  /// Returns whether a slice was written by this type, based on its name.
   static func isOwn(_ slice: StoredObject) -> Bool {
     guard let key = slice.objectKey, key.namespace == service.namespace else { return false }
     if key.name == service.name { return true }
@@ -61,15 +61,15 @@ struct APIServerEndpoints {
     return isNumbered && slice.meta.labels[serviceLabel] == service.name
   }
 
-  /// What is to be written; nothing where nobody knows of any server.
+  /// The writes that update the objects. Empty if no server is known.
   var steps: [Step] {
     guard !groups.isEmpty else { return [] }
     let namespace = Self.service.namespace
     let endpoints = ObjectKey(.endpoints, namespace: namespace, name: Self.service.name)
     var steps = [step(endpoints, (Self.skipLabel, "true"), ["subsets": subsets])]
     var names: Set<String> = []
-    for (place, group) in groups.enumerated() {
-      let name = place == 0 ? Self.service.name : "\(Self.service.name)-\(group.port)"
+    for (index, group) in groups.enumerated() {
+      let name = index == 0 ? Self.service.name : "\(Self.service.name)-\(group.port)"
       names.insert(name)
       let key = ObjectKey(.endpointSlice, namespace: namespace, name: name)
       steps.append(step(key, (Self.serviceLabel, Self.service.name), Self.slice(group)))
@@ -80,21 +80,21 @@ struct APIServerEndpoints {
     return steps.compactMap { $0 } + leftovers.map { Step([.delete($0, DeleteOptions())]) }
   }
 
-  /// Nil for an object that says it already.
+  /// Returns nil if the object is up to date.
   private func step(
     _ key: ObjectKey, _ label: (name: String, value: String),
     _ content: KeyValuePairs<String, JSONValue>
   ) -> Step? {
-    let present = view[key]
-    var described = AnyKind.Object(present?.json ?? JSONObject())
-    described.metadata.name = key.name
-    described.metadata.namespace = key.namespace
-    described.metadata.labels[label.name] = label.value
-    var object = described.json
+    let existing = view[key]
+    var updated = AnyKind.Object(existing?.json ?? JSONObject())
+    updated.metadata.name = key.name
+    updated.metadata.namespace = key.namespace
+    updated.metadata.labels[label.name] = label.value
+    var object = updated.json
     for (name, value) in content { object[name] = value }
-    guard let present else { return Step([.create(key.kind, object)]) }
-    guard object != present.json, !present.meta.isBeingDeleted else { return nil }
-    return Step([.update(from: present, to: object)])
+    guard let existing else { return Step([.create(key.kind, object)]) }
+    guard object != existing.json, !existing.meta.isBeingDeleted else { return nil }
+    return Step([.update(from: existing, to: object)])
   }
 
   // MARK: - Content
@@ -102,24 +102,25 @@ struct APIServerEndpoints {
   private var subsets: JSONValue {
     .array(
       groups.map { group in
-        let addresses = group.places.map { place in
-          CoreV1.EndpointAddress { ($0.ip, $0.nodeName) = (place.address, place.node) }.value
+        let addresses = group.servers.map { server in
+          CoreV1.EndpointAddress { ($0.ip, $0.nodeName) = (server.address, server.node) }.value
         }
         return ["addresses": .array(addresses), "ports": [Self.port(group)]]
       })
   }
 
-  /// The family is the first server's: API servers of one port are alike.
+  /// The address family is that of the first server, since servers on one port are configured
+  /// alike.
   private static func slice(_ group: Group) -> KeyValuePairs<String, JSONValue> {
-    let isSix = group.places.first?.address.contains(":") == true
-    let endpoints = group.places.filter { $0.address.contains(":") == isSix }.map {
-      place in
+    let isIPv6 = group.servers.first?.address.contains(":") == true
+    let endpoints = group.servers.filter { $0.address.contains(":") == isIPv6 }.map {
+      server in
       DiscoveryV1.Endpoint {
-        ($0.addresses, $0.conditions.ready, $0.nodeName) = ([place.address], true, place.node)
+        ($0.addresses, $0.conditions.ready, $0.nodeName) = ([server.address], true, server.node)
       }.value
     }
     return [
-      "addressType": isSix ? "IPv6" : "IPv4", "endpoints": .array(endpoints),
+      "addressType": isIPv6 ? "IPv6" : "IPv4", "endpoints": .array(endpoints),
       "ports": [port(group)],
     ]
   }

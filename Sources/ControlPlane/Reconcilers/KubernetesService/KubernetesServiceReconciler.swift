@@ -3,9 +3,9 @@ public import Objects
 public import ReconcilerKit
 public import Registry
 
-/// Keeps the Service `kubernetes` in `default`, by whose address pods reach the API server, and
-/// says where the API servers are (kube-apiserver controlplane/controller/kubernetesservice). The
-/// Service is made again when somebody deletes it; what others change of it is left as it is.
+/// Maintains the `kubernetes` Service in `default`, through which pods reach the API server, and
+/// its endpoints (kube-apiserver controlplane/controller/kubernetesservice). The Service is
+/// recreated if it is deleted, but changes to it are not reverted.
 public struct KubernetesServiceReconciler: Reconciler {
   public let name = "kubernetes-service"
   public let electsLeader = true
@@ -15,23 +15,25 @@ public struct KubernetesServiceReconciler: Reconciler {
   ]
 
   static let key = ObjectKey(.service, namespace: "default", name: "kubernetes")
-  /// The API server's port on its hosts, where nobody has said it.
+  /// The default port of the API server on its hosts.
   static let hostPort: Int64 = 6443
   private let address: String
-  private let endpoints: [APIServerFacts.Endpoint]
+  private let endpoints: [APIServerInfo.Endpoint]
 
-  /// `ranges` must be those that the writers of Services have: the address is the first.
-  /// `endpoints`: the API servers; without any, nothing is said of where they are.
+  /// `ranges` must match those used to allocate Service addresses: this Service gets the first
+  /// address. `endpoints` lists the API servers. If it is empty, no endpoints are written.
   public init(
-    ranges: ServiceRanges = ServiceRanges(), endpoints: [APIServerFacts.Endpoint] = []
+    ranges: ServiceRanges = ServiceRanges(), endpoints: [APIServerInfo.Endpoint] = []
   ) {
     address = ranges.apiServerAddress
     self.endpoints = endpoints
   }
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let object = new ?? old, let key = object.objectKey else { return [] }
-    let isConcerned =
+    let isRelevant =
       switch key.kind {
       case .namespace: key.name == Self.key.namespace
       case .service, .endpoints: key.namespace == Self.key.namespace && key.name == Self.key.name
@@ -40,7 +42,7 @@ public struct KubernetesServiceReconciler: Reconciler {
         old.map { CoreV1.Node($0).status.addresses } != new.map { CoreV1.Node($0).status.addresses }
       default: false
       }
-    return isConcerned ? [.object(Self.key)] : []
+    return isRelevant ? [.object(Self.key)] : []
   }
 
   public func reconcile(

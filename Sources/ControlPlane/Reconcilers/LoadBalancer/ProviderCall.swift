@@ -4,9 +4,9 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// One request to a cloud's provider. The manual's page `cloud-balancers` has the contract.
+/// One request to a cloud provider program. The contract is on the manual page `cloud-balancers`.
 enum ProviderCall: Equatable, Sendable {
-  /// The balancer is to be as this request says, whether it exists or not.
+  /// Creates or updates the load balancer to match this request.
   case ensure(request: JSONValue)
   case delete
 
@@ -14,13 +14,13 @@ enum ProviderCall: Equatable, Sendable {
     let reason: String
   }
 
-  /// A change of any other field of the spec is nothing to a balancer, and causes no call.
+  /// The spec fields that affect a load balancer. Changes to other fields cause no call.
   private static let fields = [
     "ports", "ipFamilies", "loadBalancerIP", "loadBalancerSourceRanges", "sessionAffinity",
     "externalTrafficPolicy", "healthCheckNodePort",
   ]
 
-  init(ensuring service: BalancedService, in view: ClusterView) {
+  init(ensuring service: LoadBalancerService, in view: ClusterView) {
     var request = JSONObject()
     request["service"] = .string("\(service.name)")
     for field in Self.fields { request[field] = service.spec.json[field] }
@@ -42,14 +42,14 @@ enum ProviderCall: Equatable, Sendable {
 
   var input: JSONValue { if case .ensure(let request) = self { request } else { [:] } }
 
-  /// Reads the provider's answer, and returns the entries for `status.loadBalancer.ingress`.
+  /// Parses the provider's output, and returns the entries for `status.loadBalancer.ingress`.
   func ingress(after outcome: ExternalCall.Outcome) throws(Failure) -> [JSONValue] {
     switch outcome {
     case .failed(let reason): throw Failure(reason: reason)
     case .done where self == .delete: return []
     case .done(let output):
-      guard case .success(let answer) = Result(catching: { try JSONValue(parsing: output) }),
-        let entries = answer["ingress"]?.array, !entries.isEmpty
+      guard case .success(let response) = Result(catching: { try JSONValue(parsing: output) }),
+        let entries = response["ingress"]?.array, !entries.isEmpty
       else {
         throw Failure(
           reason: #"invalid output; expected JSON such as {"ingress": [{"ip": "192.0.2.7"}]}"#)
@@ -64,7 +64,7 @@ enum ProviderCall: Equatable, Sendable {
       return ["ip": .string("\(address)"), "ipMode": mode]
     }
     if let name = given["hostname"]?.string?.lowercased(), IPAddress(name) == nil,
-      NameSyntax.subdomainComplaints(name).isEmpty
+      NameSyntax.validateSubdomain(name).isEmpty
     {
       return ["hostname": .string(name)]
     }

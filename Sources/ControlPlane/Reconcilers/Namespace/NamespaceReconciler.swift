@@ -3,37 +3,40 @@ public import Objects
 public import ReconcilerKit
 import Schemas
 
-/// Makes the namespaces that every cluster has, and empties those being deleted
+/// Creates the system namespaces, and deletes the contents of terminating namespaces
 /// (kube-controller-manager's namespace controller).
 ///
-///     marked --> pods deleted --> the rest deleted --> finalizer off: gone
+///     terminating --> pods deleted --> other objects deleted --> finalizer removed
 ///
-/// Nothing slips in: what is created in a namespace compares its key, so that from its mark on
-/// every such transaction is refused; and it only counts as empty in a view that has reached the
-/// mark.
+/// No object is missed: every create compares its namespace's key, so it fails once the namespace
+/// is terminating. A namespace only counts as empty in a view that has reached that revision.
 public struct NamespaceReconciler: Reconciler {
   public let name = "namespace"
   public let electsLeader = true
   public let collections: [Collection]
 
-  /// Objects deleted in one plan.
+  /// The maximum number of objects that one plan deletes.
   static let deletionsPerPlanMax = 500
-  /// Those that kube-apiserver makes.
-  private static let always = ["default", "kube-node-lease", "kube-public", "kube-system"]
-  /// The finalizer in `spec.finalizers` that is ours to take off.
+  /// The namespaces that kube-apiserver creates.
+  private static let systemNamespaces = [
+    "default", "kube-node-lease", "kube-public", "kube-system",
+  ]
+  /// The entry in `spec.finalizers` that this reconciler removes.
   private static let finalizer = "kubernetes"
-  /// What namespaces hold, in the order of the keys.
-  private let builtIn: [Kind]
+  /// The built-in namespaced kinds, in key order.
+  private let namespacedKinds: [Kind]
 
-  /// Namespaces are emptied of objects of these kinds.
+  /// Objects of `kinds` are deleted from terminating namespaces.
   public init(kinds: [Kind] = Kind.all) {
     collections = .of(kinds)
-    builtIn = kinds.filter(\.isNamespaced)
+    namespacedKinds = kinds.filter(\.isNamespaced)
   }
 
-  // MARK: - What matters
+  // MARK: - Watched changes
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == .namespace { return [.object(key)] }
     guard key.kind.isNamespaced else { return [] }
@@ -41,7 +44,7 @@ public struct NamespaceReconciler: Reconciler {
     return view[namespace]?.meta.isBeingDeleted == true ? [.object(namespace)] : []
   }
 
-  public func keys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey] {
     key.kind.isNamespaced ? [.object(ObjectKey(.namespace, name: key.namespace))] : []
   }
 
@@ -52,12 +55,12 @@ public struct NamespaceReconciler: Reconciler {
   ) -> Plan {
     switch key {
     case .everything:
-      let missing = Self.always.filter { view[ObjectKey(.namespace, name: $0)] == nil }
-      return Plan(missing.map(Self.creation), order: .independent)
+      let missing = Self.systemNamespaces.filter { view[ObjectKey(.namespace, name: $0)] == nil }
+      return Plan(missing.map(Self.createStep), order: .independent)
     case .key(.object(let key)):
       guard key.kind == .namespace else { return .nothing }
       guard let namespace = view[key] else {
-        if Self.always.contains(key.name) { return Plan([Self.creation(key.name)]) }
+        if Self.systemNamespaces.contains(key.name) { return Plan([Self.createStep(key.name)]) }
         // Earlier releases left unreadable objects behind when they deleted a namespace.
         return Plan(
           view.unreadableObjects(in: key.name).map {
@@ -65,46 +68,46 @@ public struct NamespaceReconciler: Reconciler {
           })
       }
       guard namespace.meta.isBeingDeleted else { return .nothing }
-      return empty(namespace, key.name, in: view, context)
+      return deleteContents(namespace, key.name, in: view, context)
     case .key: return .nothing
     }
   }
 
-  private static func creation(_ name: String) -> Step {
+  private static func createStep(_ name: String) -> Step {
     Step([.create(.namespace, CoreV1.Namespace { $0.metadata.name = name }.json)])
   }
 
   // MARK: - Deletion
 
-  private func contents(_ view: ClusterView) -> [Kind] {
-    builtIn + view.types.customKinds.filter(\.isNamespaced)
+  private func contentKinds(_ view: ClusterView) -> [Kind] {
+    namespacedKinds + view.types.customKinds.filter(\.isNamespaced)
   }
 
-  private func empty(
+  private func deleteContents(
     _ namespace: StoredObject, _ name: String, in view: ClusterView, _ context: PlanContext
   ) -> Plan {
     let deletions = deletions(name, in: view)
     if !deletions.isEmpty { return Plan(deletions, order: .independent) }
-    let remains = Remains(contents(view).map { ($0, view.objects($0, in: name)) })
-    if remains.isEmpty {
-      guard view.reached >= namespace.modRevision else {
+    let remaining = RemainingContent(contentKinds(view).map { ($0, view.objects($0, in: name)) })
+    if remaining.isEmpty {
+      guard view.syncedRevision >= namespace.modRevision else {
         return .waiting(for: namespace.modRevision)
       }
       // The objects of an unreadable definition cannot be listed.
       guard view.unreadableObjects(.customResourceDefinition).isEmpty else { return .nothing }
-      if let step = Self.finalization(namespace) { return Plan([step]) }
+      if let step = Self.finalizeStep(namespace) { return Plan([step]) }
     }
     var updated = CoreV1.Namespace(namespace)
     updated.status.phase = "Terminating"
-    for condition in remains.conditions {
+    for condition in remaining.conditions {
       updated.status.conditions.set(condition, at: context.now)
     }
-    if namespace.isSame(as: updated.json) { return .nothing }
+    if namespace.isEquivalent(to: updated.json) { return .nothing }
     return Plan([Step([.updateStatus(from: namespace, to: updated.json)])])
   }
 
-  /// Pods first, and the rest once they are gone, so that nothing that a pod relies on goes before
-  /// it (Kubernetes' OrderedNamespaceDeletion).
+  /// Deletes pods first, and other objects after them, so that nothing that a pod depends on is
+  /// deleted before it (Kubernetes' OrderedNamespaceDeletion).
   private func deletions(_ name: String, in view: ClusterView) -> [Step] {
     let pods = view.objects(.pod, in: name)
     // The finalizers and grace period of an unreadable object are unknown, so its key is removed.
@@ -112,7 +115,7 @@ public struct NamespaceReconciler: Reconciler {
     guard unreadable.isEmpty else {
       return unreadable.prefix(Self.deletionsPerPlanMax).map { Step([.remove($0)]) }
     }
-    let kinds = pods.isEmpty ? contents(view).filter { $0 != .pod } : [.pod]
+    let kinds = pods.isEmpty ? contentKinds(view).filter { $0 != .pod } : [.pod]
     var steps: [Step] = []
     for kind in kinds {
       for object in view.objects(kind, in: name) where !object.meta.isBeingDeleted {
@@ -123,9 +126,9 @@ public struct NamespaceReconciler: Reconciler {
     return steps
   }
 
-  /// Takes our finalizer off; the registry removes the namespace with its last one. Nil when others
-  /// hold it still.
-  private static func finalization(_ namespace: StoredObject) -> Step? {
+  /// Removes this reconciler's finalizer. The registry deletes the namespace with its last
+  /// finalizer. Returns nil if only other finalizers remain.
+  private static func finalizeStep(_ namespace: StoredObject) -> Step? {
     var updated = CoreV1.Namespace(namespace)
     let finalizers = updated.spec.finalizers
     guard finalizers.contains(finalizer) else {

@@ -4,22 +4,24 @@ import NetworkModel
 public import Objects
 public import ReconcilerKit
 
-/// Keeps one record under `/network/` for each Service, EndpointSlice and Node.
+/// Maintains one record under `/network/` for each Service, EndpointSlice and Node.
 ///
-/// Nodes may not read these objects, and need little of them. A record holds that little, so a
-/// change of anything else writes nothing and wakes no proxy.
+/// Nodes may not read these objects, and need only a few of their fields. A record has just those
+/// fields, so other changes cause no write and wake no proxy.
 public struct NetworkReconciler: Reconciler {
   public let name = "network"
   public let electsLeader = true
   public let collections: [Collection]
 
-  /// `kinds`: those that the cluster can have objects of.
+  /// `kinds` lists the kinds that can exist in the cluster.
   public init(kinds: [Kind] = Kind.all) {
     collections =
       .of([.service, .endpointSlice, .node] + kinds.filter { $0 == .serviceCIDR }) + [.network]
   }
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     if case .record(let key) = (new ?? old)?.key { return [.key(.record(key))] }
     if (new ?? old)?.objectKey?.kind == .serviceCIDR {
       return view.objects(.node).map { .key(.record(.node($0.meta.name))) }
@@ -27,23 +29,23 @@ public struct NetworkReconciler: Reconciler {
     let before = old.flatMap(Self.record)
     let after = new.flatMap(Self.record)
     guard before != after else { return [] }
-    // The two keys differ if a slice was given to another Service.
+    // The two keys differ if a slice was moved to another Service.
     return [after, before].compactMap { $0.map { .key(.record($0.key)) } }
   }
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     guard case .key(.record(let key)) = key else { return .nothing }
-    let present = view[.record(key)]
-    var wanted = view[Self.source(of: key)].flatMap(Self.record)
-    if case .node(let name, var record?)? = wanted {
+    let existing = view[.record(key)]
+    var desired = view[Self.source(of: key)].flatMap(Self.record)
+    if case .node(let name, var record?)? = desired {
       record.serviceRanges = ServiceRanges.added(in: view, includingDeleted: true)
-      wanted = .node(name, record)
+      desired = .node(name, record)
     }
-    guard let wanted, wanted.key == key, let value = wanted.value else {
-      return present.map { Plan([Step([.remove($0)])]) } ?? .nothing
+    guard let desired, desired.key == key, let value = desired.value else {
+      return existing.map { Plan([Step([.remove($0)])]) } ?? .nothing
     }
-    guard value != present?.value else { return .nothing }
-    return Plan([Step([.putRecord(key, value, from: present)])])
+    guard value != existing?.value else { return .nothing }
+    return Plan([Step([.putRecord(key, value, from: existing)])])
   }
 
   private static func record(of object: StoredObject) -> NetworkChange? {

@@ -2,11 +2,11 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Keeps a Lease in `kube-node-lease` forevery node that one of Keelson's agents speaks for, where
-/// `kubectl describe node` and monitoring look for it.
+/// Maintains a Lease in `kube-node-lease` for every node that runs a Keelson agent, because
+/// `kubectl describe node` and monitoring expect one.
 ///
-/// It is written once, and says no time: the node's heartbeat is renewed without a write, and API
-/// servers fill in `renewTime` as they answer. Leases that a kubelet renews are left alone.
+/// The Lease is written once, without a time: the node's heartbeat is renewed without a write, and
+/// API servers fill in `renewTime` in responses. Leases that a kubelet renews are not modified.
 public struct NodeLeases: Reconciler {
   public let name = "node-lease"
   public let electsLeader = true
@@ -14,19 +14,23 @@ public struct NodeLeases: Reconciler {
     .objects(.lease), .objects(.namespace), .objects(.node), .nodes,
   ]
 
-  /// As long as an agent's heartbeat outlives its last renewal.
+  /// The TTL of an agent's heartbeat.
   static let leaseSeconds: Int64 = 10
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     switch (new ?? old)?.key {
     case .heartbeat(let node), .actualNode(let node):
       old == nil || new == nil ? [.object(NodeLifecycle.key(of: node))] : []
     case .object(let key) where key.kind == .node: old == nil ? [.object(key)] : []
-    case .object(let key) where key.kind == .lease && key.namespace == ClusterView.nodeLeases:
+    case .object(let key)
+    where key.kind == .lease && key.namespace == ClusterView.nodeLeaseNamespace:
       [.object(NodeLifecycle.key(of: key.name))]
-    case .object(let key) where key.kind == .namespace && key.name == ClusterView.nodeLeases:
+    case .object(let key)
+    where key.kind == .namespace && key.name == ClusterView.nodeLeaseNamespace:
       old == nil ? view.objects(.node).map { .key($0.key) } : []
     case .object, .desiredPod, .grant, .actualPod, .candidate, .policy, .balancer, .allocation,
       .actualProxy, .actualBalancer, .desiredIngress, .actualIngress,
@@ -41,14 +45,14 @@ public struct NodeLeases: Reconciler {
   ) -> Plan {
     guard case .key(.object(let key)) = key, let node = view[key], !node.meta.isBeingDeleted,
       let heartbeat = view[.heartbeat(key.name)], view[.actualNode(key.name)] != nil,
-      let namespace = view[ObjectKey(.namespace, name: ClusterView.nodeLeases)],
+      let namespace = view[ObjectKey(.namespace, name: ClusterView.nodeLeaseNamespace)],
       !namespace.meta.isBeingDeleted
     else { return .nothing }
     let guards: [Guard] = [.exists(node), .exists(heartbeat)]
-    guard let lease = view[NodeSession.lease(of: key.name)] else {
+    guard let lease = view[NodeLiveness.lease(of: key.name)] else {
       return Plan([Step([.create(.lease, Self.lease(of: node))], guards: guards)])
     }
-    // A client that writes back what it has read also stores the time that was shown to it.
+    // A client that writes back the object that it read also stores the filled-in time.
     var updated = CoordinationV1.Lease(lease)
     guard updated.spec.renewTime != nil, !lease.meta.isBeingDeleted else { return .nothing }
     updated.spec.renewTime = nil
@@ -58,7 +62,7 @@ public struct NodeLeases: Reconciler {
   private static func lease(of node: StoredObject) -> JSONObject {
     let (name, uid) = (node.meta.name, node.meta.uid)
     var lease = CoordinationV1.Lease.empty
-    lease.metadata = .init { ($0.name, $0.namespace) = (name, ClusterView.nodeLeases) }
+    lease.metadata = .init { ($0.name, $0.namespace) = (name, ClusterView.nodeLeaseNamespace) }
     lease.metadata.ownerReferences = [
       .init { ($0.apiVersion, $0.kind, $0.name, $0.uid) = ("v1", "Node", name, uid) }
     ]

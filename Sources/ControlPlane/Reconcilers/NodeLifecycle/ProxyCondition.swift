@@ -4,8 +4,8 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// Turns the report of a node's proxy into the Node's condition `ServiceProxyReady`, and its news
-/// into Events. A node that has never had a proxy has no such condition.
+/// Converts the report of a node's proxy into the Node condition `ServiceProxyReady`, and its
+/// changes into Events. A node that has never had a proxy has no such condition.
 struct ProxyCondition {
   private let node: StoredObject
   private let report: ProxyReport?
@@ -20,21 +20,21 @@ struct ProxyCondition {
     report = view[.actualProxy(node.meta.name)].map { ProxyReport($0.json) }
   }
 
-  /// The write that brings the condition up to date; nil if it is.
+  /// The step that updates the condition, or nil if it is up to date.
   var step: Step? {
     var changed = CoreV1.Node(node)
     let before = changed.status.conditions[Self.type]
     guard report != nil || before != nil else { return nil }
-    let (status, reason, message) = words
-    let told = before?.message ?? ""
-    guard before?.status != status || told != message else { return nil }
+    let (status, reason, message) = conditionFields
+    let previousMessage = before?.message ?? ""
+    guard before?.status != status || previousMessage != message else { return nil }
     var condition = Condition(Self.type, status, reason, message)
     condition.lastHeartbeatTime = now
     changed.status.conditions.set(condition, at: now)
-    return Step([.updateStatus(from: node, to: changed.json)], event: news(since: told))
+    return Step([.updateStatus(from: node, to: changed.json)], event: event(since: previousMessage))
   }
 
-  private var words: (status: String, reason: String, message: String) {
+  private var conditionFields: (status: String, reason: String, message: String) {
     guard let report else {
       return (
         "Unknown", "ProxySilent",
@@ -60,10 +60,10 @@ struct ProxyCondition {
   }
 
   /// Returns the Event for a sentence that the condition's last message did not have.
-  private func news(since told: String) -> EventNote? {
+  private func event(since previousMessage: String) -> PlannedEvent? {
     for case (let reason, let text?) in [("DriftRepaired", drift), ("ProxyFault", faults)]
-    where !told.contains(text) {
-      return EventNote(regarding: node, type: .warning, reason: reason, message: text)
+    where !previousMessage.contains(text) {
+      return PlannedEvent(regarding: node, type: .warning, reason: reason, message: text)
     }
     return nil
   }

@@ -3,11 +3,11 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Merges what a node reports of a pod into the pod's status, and removes a deleted pod once its
-/// node has stopped it.
+/// Merges a node's report of a pod into the pod's status, and removes a deleted pod once its node
+/// has stopped it.
 ///
-/// It has no leader: each write compares the pod, the report and the node's heartbeat that it
-/// follows from, so all copies may act at once and on old views.
+/// It has no leader: each write compares the pod, the report and the node's heartbeat, so all
+/// replicas may run concurrently and on stale views.
 public struct PodStatusReconciler: Reconciler {
   public let name = "pod-status"
   public let fieldManager = "kubelet"
@@ -16,7 +16,7 @@ public struct PodStatusReconciler: Reconciler {
 
   public init() {}
 
-  public func keys(
+  public func affectedKeys(
     old: StoredObject?, new: StoredObject?, in view: ClusterView
   ) -> [WorkKey] {
     guard let object = new ?? old else { return [] }
@@ -29,7 +29,7 @@ public struct PodStatusReconciler: Reconciler {
     case .actualPod: return new == nil ? [] : [.key(object.key)]
     case .desiredPod(let node, let uid): return [.key(.actualPod(node: node, uid: uid))]
     case .heartbeat(let node):
-      // Renewals write nothing: this is a node that fell silent or spoke again.
+      // Renewals cause no write, so the node has become unresponsive or has recovered.
       return view.entries(ofNode: node).compactMap { entry in
         if case .actualPod = entry.key { .key(entry.key) } else { nil }
       }
@@ -43,12 +43,12 @@ public struct PodStatusReconciler: Reconciler {
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
-    guard case .key(let place) = key, case .actualPod(let node, let uid) = place,
-      let report = view[place], let pod = view.object(uid: uid), pod.objectKey?.kind == .pod,
+    guard case .key(let reportKey) = key, case .actualPod(let node, let uid) = reportKey,
+      let report = view[reportKey], let pod = view.object(uid: uid), pod.objectKey?.kind == .pod,
       pod.pod?.node == node, let desired = view[.desiredPod(node: node, uid: uid)]
     else { return .nothing }
     if pod.meta.isBeingDeleted, pod.meta.finalizers.isEmpty, Self.hasStopped(report, desired) {
-      let removal = Intent.delete(pod, DeleteOptions(graceSeconds: 0))
+      let removal = Intent.delete(pod, DeleteOptions(gracePeriodSeconds: 0))
       return Plan([Step([removal], guards: [.unchanged(report)])])
     }
     let isCurrent =
@@ -59,7 +59,7 @@ public struct PodStatusReconciler: Reconciler {
     return Self.merge(report, into: pod, on: node, in: view, now: context.now, isCurrent: isCurrent)
   }
 
-  /// Plans the write that brings a pod's status up to its node's report. `isCurrent` says that the
+  /// Plans the write that updates a pod's status from its node's report. `isCurrent` is whether the
   /// node has seen the pod's generation.
   static func merge(
     _ report: StoredObject, into pod: StoredObject, on node: String, in view: ClusterView,
@@ -67,29 +67,30 @@ public struct PodStatusReconciler: Reconciler {
   ) -> Plan {
     let heartbeat = StoreKey.heartbeat(node)
     let merge = PodStatusMerge(
-      pod: pod, report: report, isNodeSilent: view[heartbeat] == nil, now: now)
+      pod: pod, report: report, isNodeUnresponsive: view[heartbeat] == nil, now: now)
     guard var merged = merge.result else { return .nothing }
     if isCurrent { merged.observedGeneration = pod.meta.generation }
-    var wanted = CoreV1.Pod(pod)
-    wanted.status = merged
-    guard !pod.isSame(as: wanted.json) else { return .nothing }
-    // Only together with another change: during an upgrade, an older copy removes these fields.
+    var updated = CoreV1.Pod(pod)
+    updated.status = merged
+    guard !pod.isEquivalent(to: updated.json) else { return .nothing }
+    // Set only together with another change, because during an upgrade an older replica removes
+    // these fields.
     for index in merged.conditions.indices
     where PodStatusMerge.nodeConditions.contains(merged.conditions[index].type) {
       merged.conditions[index].observedGeneration = merged.observedGeneration
     }
-    let (status, note) = PodTrouble(pod: pod, status: merged).nextWrite
-    wanted.status = status
+    let (status, event) = PodFailureEvents(pod: pod, status: merged).nextWrite
+    updated.status = status
     let guards: [Guard] = [
       .unchanged(report), view[heartbeat].map(Guard.unchanged) ?? .absent(heartbeat),
     ]
-    return Plan([Step([.updateStatus(from: pod, to: wanted.json)], guards: guards, event: note)])
+    return Plan([Step([.updateStatus(from: pod, to: updated.json)], guards: guards, event: event)])
   }
 
-  /// Whether the node has acted on the deletion, and nothing of the pod runs or is mounted. A
-  /// driver must not be asked to delete a volume that is still mounted.
+  /// Whether the node has processed the deletion, and no container is running and no volume is
+  /// mounted. A driver must not delete a volume that is still mounted.
   private static func hasStopped(_ report: StoredObject, _ desired: StoredObject) -> Bool {
-    guard desired.meta.isBeingDeleted, report.pod?.hasEnded == true,
+    guard desired.meta.isBeingDeleted, report.pod?.isTerminal == true,
       report.json["hasMounts"] != true,
       let revision = report.json["desiredRevision"]?.int64, revision >= desired.modRevision
     else { return false }

@@ -3,20 +3,20 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Keeps as many pods of a template as a ReplicaSet asks for (kube-controller-manager's replicaset
+/// Maintains the desired number of pods for each ReplicaSet (kube-controller-manager's replicaset
 /// controller).
 ///
-/// Its pods' number is bounded at every revision of the store: each pod is made in a transaction
-/// that compares the ReplicaSet, so that none is made for a number that holds no longer; and a
-/// status with `observedGeneration` says how many there were when the new number was known. A
-/// Deployment relies on both.
+/// The number of pods is bounded at every store revision. Each pod is created in a transaction that
+/// compares the ReplicaSet, so none is created for an outdated replica count. A status with the
+/// current `observedGeneration` counts all pods that existed when the new count was seen.
+/// Deployments rely on both.
 public struct ReplicaSetReconciler: WorkloadController {
   public let name: String
   public let eventSource: String
   public let kind: Kind
   public let owns: [Kind] = [.pod]
 
-  /// Does the same for ReplicationControllers, which differ only in how they write a selector.
+  /// The same reconciler for ReplicationControllers, which differ only in their selector format.
   public static let replicationControllers = ReplicaSetReconciler(
     of: .replicationController, eventSource: "replication-controller")
 
@@ -34,12 +34,14 @@ public struct ReplicaSetReconciler: WorkloadController {
     for set: StoredObject, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard let spec = ReplicaSetSpec(set) else { return .nothing }
-    if set.meta.isBeingDeleted { return Self.recount(set, spec, in: view, now: context.now) }
-    let custody = ControllerRefManager(
+    if set.meta.isBeingDeleted {
+      return Self.updateTerminatingStatus(set, spec, in: view, now: context.now)
+    }
+    let claimed = ControllerRefManager(
       .pod, by: set, matching: spec.selector, in: view, where: \.isActivePod)
-    let pods = custody.owned
+    let pods = claimed.owned
     let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: context.now)
-    var steps = custody.steps
+    var steps = claimed.steps
     let control = PodControl(of: set)
     let surplus = pods.count - Int(spec.replicas)
     var missing = -surplus
@@ -52,7 +54,7 @@ public struct ReplicaSetReconciler: WorkloadController {
       let end = ReplacementBackoff.end(after: all, replicas: Int(spec.replicas), now: context.now)
       pause = end.map { context.wait(until: $0) }
     }
-    if pause != nil || !control.takesPods(in: view) { missing = 0 }
+    if pause != nil || !control.canCreatePods(in: view) { missing = 0 }
     if surplus > 0 {
       let order = DeletionOrder(pods, related: related(to: set, in: view), now: context.now)
       steps += order.first(min(surplus, PodControl.burst)).map { control.delete($0) }
@@ -62,46 +64,46 @@ public struct ReplicaSetReconciler: WorkloadController {
         steps.append(control.create(spec.template.pod(named: name, of: set)))
       }
     }
-    // The pods' transactions compare the ReplicaSet: its status waits until they are through.
+    // The pods' transactions compare the ReplicaSet, so the status is updated in a later plan.
     if !steps.isEmpty {
       return .burst(of: steps)
     }
     let status = Self.status(of: set, spec, pods, counts, in: view)
-    if !set.isSame(as: status.json) {
+    if !set.isEquivalent(to: status.json) {
       steps.append(Step([.updateStatus(from: set, to: status.json)]))
     }
-    return Plan(steps, lookAgain: [counts.nextAvailable, pause].compactMap { $0 }.min())
+    return Plan(steps, requeueAfter: [counts.nextAvailable, pause].compactMap { $0 }.min())
   }
 
-  /// The registry refused one of its pods: the status says so until all are there.
-  public func explain(
+  /// Reports a rejected pod in the ReplicaFailure condition, which remains until all pods exist.
+  public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard let set = owner(at: key, in: view), !set.meta.isBeingDeleted,
       let spec = ReplicaSetSpec(set)
     else { return .nothing }
     let pods = ControllerRefManager.controlled(.pod, by: set, in: view).filter(\.isActivePod)
-    let isShort = pods.count < Int(spec.replicas)
+    let needsMorePods = pods.count < Int(spec.replicas)
     let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: context.now)
     var updated = Self.status(of: set, spec, pods, counts, in: view)
     var conditions = AppsV1.ReplicaSet(set).status.conditions
-    var event: EventNote?
+    var event: PlannedEvent?
     // Only the first failure is reported.
-    if !conditions.isTrue(Self.failure) {
-      let warning = PodControl(of: set).failure(rejection, creating: isShort)
+    if !conditions.isTrue(Self.failureCondition) {
+      let warning = PodControl(of: set).failure(rejection, creating: needsMorePods)
       conditions.set(
-        .init(Self.failure, "True", warning.reason, rejection.message), at: context.now)
+        .init(Self.failureCondition, "True", warning.reason, rejection.message), at: context.now)
       event = warning
     }
     updated.status.conditions = conditions
-    if set.isSame(as: updated.json) { return .nothing }
+    if set.isEquivalent(to: updated.json) { return .nothing }
     return Plan([Step([.updateStatus(from: set, to: updated.json)], event: event)])
   }
 
-  /// apps/v1 ReplicaSetReplicaFailure.
-  static let failure = "ReplicaFailure"
+  /// The condition type apps/v1 ReplicaSetReplicaFailure.
+  static let failureCondition = "ReplicaFailure"
 
-  /// The active pods of all ReplicaSets of the same controller, by node.
+  /// Returns the number of active pods on each node, across all ReplicaSets of the same controller.
   private func related(to set: StoredObject, in view: ClusterView) -> [String: Int] {
     var sets = [set]
     if let controller = set.meta.controller {
@@ -121,14 +123,15 @@ public struct ReplicaSetReconciler: WorkloadController {
 
   // MARK: - Status
 
-  /// A set that waits for its pods to go changes none of them, but tells how many are left.
-  private static func recount(
+  /// For a set that is being deleted, updates the pod counts without changing any pod.
+  private static func updateTerminatingStatus(
     _ set: StoredObject, _ spec: ReplicaSetSpec, in view: ClusterView, now: WallTime
   ) -> Plan {
     let pods = ControllerRefManager.controlled(.pod, by: set, in: view).filter(\.isActivePod)
     let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: now)
     let status = status(of: set, spec, pods, counts, in: view).json
-    return set.isSame(as: status) ? .nothing : Plan([Step([.updateStatus(from: set, to: status)])])
+    return set.isEquivalent(to: status)
+      ? .nothing : Plan([Step([.updateStatus(from: set, to: status)])])
   }
 
   /// Returns the ReplicaSet with its current status.
@@ -136,10 +139,10 @@ public struct ReplicaSetReconciler: WorkloadController {
     of set: StoredObject, _ spec: ReplicaSetSpec, _ pods: [StoredObject], _ counts: PodCounts,
     in view: ClusterView
   ) -> AppsV1.ReplicaSet {
-    let wanted = spec.template.metadata.labels.entries
+    let templateLabels = spec.template.metadata.labels.entries
     let labeled = pods.count { pod in
       let labels = pod.meta.labels
-      return wanted.allSatisfy { labels[$0.name] == $0.value }
+      return templateLabels.allSatisfy { labels[$0.name] == $0.value }
     }
     var updated = AppsV1.ReplicaSet(set)
     var status = updated.status
@@ -150,11 +153,11 @@ public struct ReplicaSetReconciler: WorkloadController {
     if set.objectKey?.kind == .replicaSet {
       let all = ControllerRefManager.controlled(.pod, by: set, in: view)
       status.terminatingReplicas = Int64(
-        all.count { $0.meta.isBeingDeleted && $0.pod?.hasEnded == false })
+        all.count { $0.meta.isBeingDeleted && $0.pod?.isTerminal == false })
     }
     status.observedGeneration = set.meta.generation
-    // `explain` sets it again if the next attempt fails too.
-    status.conditions.remove(failure)
+    // `reportRejection` sets it again if the next attempt fails too.
+    status.conditions.remove(failureCondition)
     updated.status = status
     return updated
   }

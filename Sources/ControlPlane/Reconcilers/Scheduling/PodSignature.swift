@@ -1,10 +1,11 @@
 import JSON
 import Objects
 
-/// All that bears on where a pod may go. Pods with equal applicants get the same answer.
+/// The properties of a pod that affect its placement. Pods with equal signatures get the same
+/// result.
 struct PodSignature: Hashable {
-  let demands: PodDemands
-  let cohort: Cohort
+  let requirements: PodRequirements
+  let podClass: PodClass
   let siblings: Siblings?
   let priority: Int64
   /// False under `preemptionPolicy: Never`.
@@ -13,21 +14,23 @@ struct PodSignature: Hashable {
   let scheduler: String
   let images: [String]
 
-  /// The node on which room is being made for it.
+  /// The node on which pods are being preempted for this pod.
   let nominatedNode: String?
-  /// Claims belong to one pod, so this is the uid of a pod that has any.
-  let claimant: String?
+  /// The pod's uid if it has claims, because claims make each pod's placement unique.
+  let claimOwnerUID: String?
 
   init(_ pod: StoredObject) {
-    let (resident, spec) = (AssignedPod(pod), CoreV1.Pod(pod).spec)
-    (demands, cohort, siblings) = (resident.demands, resident.cohort, resident.siblings)
-    priority = resident.priority
+    let (assigned, spec) = (AssignedPod(pod), CoreV1.Pod(pod).spec)
+    (requirements, podClass, siblings) = (
+      assigned.requirements, assigned.podClass, assigned.siblings
+    )
+    priority = assigned.priority
     mayPreempt = spec.preemptionPolicy != "Never"
     scheduler = pod.schedulerName
     images = (spec.initContainers + spec.containers).map(\.image).filter { !$0.isEmpty }
 
     nominatedNode = pod.nominatedNode
-    claimant = pod.hasClaims ? pod.meta.uid : nil
+    claimOwnerUID = pod.hasClaims ? pod.meta.uid : nil
   }
 }
 
@@ -44,6 +47,6 @@ extension StoredObject {
     return name.isEmpty ? nil : name
   }
 
-  /// Names a namespaced object in messages: `default/web`.
+  /// The object's name in messages, such as `default/web`.
   var qualifiedName: String { "\(objectKey?.namespace ?? "")/\(objectKey?.name ?? "")" }
 }

@@ -2,24 +2,26 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Keeps the priority levels and flow schemas that every cluster begins with, and says of each
-/// schema whether its level is there (kube-apiserver's priority-and-fairness-config-producer and
+/// Maintains the default priority levels and flow schemas, and reports in each schema's status
+/// whether its priority level exists (kube-apiserver's priority-and-fairness-config-producer and
 /// -consumer).
 ///
-/// The API servers share their seats and their time by these objects.
+/// The API servers use these objects to divide their concurrency among requests.
 public struct FlowControlReconciler: Reconciler {
   public let name = "flow-control"
   public let electsLeader = true
   public let collections: [Collection] = [.objects(.flowSchema), .objects(.priorityLevel)]
 
-  /// Their specs are nobody's to change: without them some requests would belong nowhere.
+  /// The objects whose specs cannot be overridden, because some requests would then match nothing.
   private static let mandatory: Set<String> = ["catch-all", "exempt"]
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey else { return [] }
-    // A level that comes or goes is news for the schemas that name it.
+    // The creation or deletion of a level affects the schemas that refer to it.
     guard key.kind == .priorityLevel, old == nil || new == nil else { return [.object(key)] }
     let schemas = view.objects(.flowSchema).filter { Self.level(of: $0) == key.name }
     return [.object(key)] + schemas.map { .key($0.key) }
@@ -33,49 +35,52 @@ public struct FlowControlReconciler: Reconciler {
       let missing = FlowControlDefaults.kubernetes.objects.filter { view[$0.key] == nil }
       return Plan(missing.map { Step([.create($0.key.kind, $0.object)]) }, order: .independent)
     case .key(.object(let key)):
-      let wanted = FlowControlDefaults.kubernetes[key]
-      guard let present = view[key] else {
-        return wanted.map { Plan([Step([.create(key.kind, $0)])]) } ?? .nothing
+      let desired = FlowControlDefaults.kubernetes[key]
+      guard let existing = view[key] else {
+        return desired.map { Plan([Step([.create(key.kind, $0)])]) } ?? .nothing
       }
-      if let wanted, let step = Self.restoration(of: present, to: wanted) { return Plan([step]) }
-      return key.kind == .flowSchema ? Self.judge(present, in: view, context) : .nothing
+      if let desired, let step = Self.restoreStep(of: existing, to: desired) { return Plan([step]) }
+      return key.kind == .flowSchema
+        ? Self.planDanglingCondition(existing, in: view, context) : .nothing
     case .key: return .nothing
     }
   }
 
-  /// Nil for an object that is as it should be, or as somebody wants it.
-  private static func restoration(of present: StoredObject, to wanted: JSONObject) -> Step? {
-    let isOurs: Bool
-    switch present.meta.annotations[FlowControlDefaults.autoupdate] {
-    case "true": isOurs = true
-    // Never changed since it was made.
-    case nil: isOurs = present.meta.generation <= 1
-    default: isOurs = mandatory.contains(present.meta.name)
+  /// Returns the step that restores the default spec, or nil if the object is up to date or has
+  /// opted out.
+  private static func restoreStep(of existing: StoredObject, to desired: JSONObject) -> Step? {
+    let isAutoUpdated: Bool
+    switch existing.meta.annotations[FlowControlDefaults.autoupdateAnnotation] {
+    case "true": isAutoUpdated = true
+    // The object has not been changed since its creation.
+    case nil: isAutoUpdated = existing.meta.generation <= 1
+    default: isAutoUpdated = mandatory.contains(existing.meta.name)
     }
-    guard isOurs, !present.meta.isBeingDeleted, present.json["spec"] != wanted["spec"] else {
+    guard isAutoUpdated, !existing.meta.isBeingDeleted, existing.json["spec"] != desired["spec"]
+    else {
       return nil
     }
-    var object = present.json
-    object["spec"] = wanted["spec"]
-    return Step([.update(from: present, to: object)])
+    var object = existing.json
+    object["spec"] = desired["spec"]
+    return Step([.update(from: existing, to: object)])
   }
 
   private static func level(of schema: StoredObject) -> String {
     schema.json["spec"]?["priorityLevelConfiguration"]?["name"]?.string ?? ""
   }
 
-  private static func judge(
+  private static func planDanglingCondition(
     _ schema: StoredObject, in view: ClusterView, _ context: PlanContext
   ) -> Plan {
     let level = level(of: schema)
-    let isThere = view[ObjectKey(.priorityLevel, name: level)] != nil
+    let exists = view[ObjectKey(.priorityLevel, name: level)] != nil
     let text =
       "This FlowSchema references the PriorityLevelConfiguration object named \"\(level)\" "
     var updated = AnyKind.Object(schema)
     updated.status.conditions.set(
       .init(
-        "Dangling", isThere ? "False" : "True", isThere ? "Found" : "NotFound",
-        text + (isThere ? "and it exists" : "but there is no such object")),
+        "Dangling", exists ? "False" : "True", exists ? "Found" : "NotFound",
+        text + (exists ? "and it exists" : "but there is no such object")),
       at: context.now)
     if updated.json == schema.json { return .nothing }
     return Plan([Step([.updateStatus(from: schema, to: updated.json)])])

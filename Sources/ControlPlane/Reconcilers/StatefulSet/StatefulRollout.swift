@@ -2,12 +2,12 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Decides which pods of a StatefulSet come and go next.
+/// Decides which pods of a StatefulSet to create and delete next.
 ///
-///     fill the ordinals upwards --> remove surplus pods downwards --> update downwards
+///     create missing pods upward --> delete excess pods downward --> update downward
 ///
-/// With `OrderedReady`, the first pod that is not healthy holds up everything after it. With
-/// `Parallel`, only the update waits.
+/// With `OrderedReady`, the first unhealthy pod blocks all later work. With `Parallel`, only the
+/// update waits.
 struct StatefulRollout {
   var isOrdered: Bool
   private let members: StatefulMembers
@@ -19,9 +19,9 @@ struct StatefulRollout {
   /// The ordinals whose pod this plan deletes.
   private var deleted: Set<Int64> = []
 
-  /// An ended pod is replaced at this age at the earliest, so that a node which refuses the pod
-  /// again and again does not keep the store busy.
-  private static let lifeMin = Duration.seconds(1)
+  /// The minimum age at which a terminal pod is replaced, so that a node that keeps rejecting the
+  /// pod does not overload the store.
+  private static let replacementAgeMin = Duration.seconds(1)
 
   init(_ members: StatefulMembers, in view: ClusterView) {
     self.members = members
@@ -34,15 +34,15 @@ struct StatefulRollout {
   mutating func decide() -> SetDecision {
     decision.status = members.status
     let pods = members.descending
-    // Claims must have the right owner before their pod goes.
+    // Claims must have the right owner before their pod is deleted.
     decision.steps =
       claims.ownerChanges()
       + pods.compactMap { members.identity($0.ordinal).relabel($0.pod.object) }
     guard decision.steps.isEmpty else { return decision }
-    let replicas = pods.filter { members.wanted.contains($0.ordinal) }
-    let surplus = pods.filter { !members.wanted.contains($0.ordinal) }
-    let unhealthy = members.wanted.count - replicas.count(where: \.pod.isHealthy)
-    fill()
+    let replicas = pods.filter { members.desiredOrdinals.contains($0.ordinal) }
+    let surplus = pods.filter { !members.desiredOrdinals.contains($0.ordinal) }
+    let unhealthy = members.desiredOrdinals.count - replicas.count(where: \.pod.isHealthy)
+    createMissingPods()
     if isOrdered, unhealthy > 0 { return decision }
     remove(surplus)
     if isOrdered, !surplus.isEmpty { return decision }
@@ -50,8 +50,8 @@ struct StatefulRollout {
     return decision
   }
 
-  private mutating func fill() {
-    for ordinal in members.wanted {
+  private mutating func createMissingPods() {
+    for ordinal in members.desiredOrdinals {
       let pod = members.pods[ordinal]
       if pod?.isHealthy == true { continue }
       if let pod { repair(pod, at: ordinal) } else { create(ordinal) }
@@ -62,11 +62,12 @@ struct StatefulRollout {
   private mutating func create(_ ordinal: Int64) {
     let identity = members.identity(ordinal)
     guard let usable = claims.usable(by: identity) else {
-      decision.steps += claims.creations(for: identity)
+      decision.steps += claims.createSteps(for: identity)
       return
     }
-    let revision = ordinal < members.firstUpdated ? members.current : members.set.head
-    var step = control.create(identity.pod(of: revision), message: success("create", ordinal))
+    let revision = ordinal < members.partitionOrdinal ? members.current : members.set.updateRevision
+    var step = control.create(
+      identity.pod(of: revision), message: successMessage("create", ordinal))
     step.guards += usable.map(Guard.exists)
     if isOrdered, let predecessor = members.pods[ordinal - 1] {
       step.guards.append(.unchanged(predecessor.object))
@@ -75,22 +76,23 @@ struct StatefulRollout {
   }
 
   private mutating func repair(_ pod: SetPod, at ordinal: Int64) {
-    if pod.hasEnded {
-      let wait = Self.lifeMin - pod.age(at: members.set.now)
-      if wait > .zero { decision.waits.append(wait) } else { delete(pod, at: ordinal) }
+    if pod.isTerminal {
+      let wait = Self.replacementAgeMin - pod.age(at: members.set.now)
+      if wait > .zero { decision.requeueDelays.append(wait) } else { delete(pod, at: ordinal) }
     } else if stuck.contains(ordinal) {
       delete(pod, at: ordinal)
-    } else if pod.object.pod?.phase == .pending, !pod.isLeaving {
-      // A claim may have been deleted before the pod came to a node.
-      decision.steps += claims.creations(for: members.identity(ordinal))
+    } else if pod.object.pod?.phase == .pending, !pod.isTerminating {
+      // A claim may have been deleted before the pod was scheduled.
+      decision.steps += claims.createSteps(for: members.identity(ordinal))
     }
   }
 
-  /// In order, a pod that is not healthy goes only if no other one is in trouble.
+  /// Deletes excess pods. In ordered mode, an unhealthy pod is deleted only if all other excess
+  /// pods are healthy.
   private mutating func remove(_ surplus: [(ordinal: Int64, pod: SetPod)]) {
     for (ordinal, pod) in isOrdered ? surplus.prefix(1) : surplus[...] {
-      let isHopeless = pod.hasEnded || stuck.contains(ordinal)
-      if !isOrdered || pod.isHealthy || isHopeless
+      let cannotRecover = pod.isTerminal || stuck.contains(ordinal)
+      if !isOrdered || pod.isHealthy || cannotRecover
         || surplus.dropFirst().allSatisfy(\.pod.isHealthy)
       {
         delete(pod, at: ordinal)
@@ -98,34 +100,37 @@ struct StatefulRollout {
     }
   }
 
-  /// A pod's turn has come when fewer than `maxUnavailable` ordinals above it are down. Where that
-  /// field is given, a healthy pod also waits while so many are down in the whole set.
+  /// Updates a pod when fewer than `maxUnavailable` higher ordinals are unavailable. If that field
+  /// is set, a healthy pod also waits while that many are unavailable in the whole set.
   private mutating func update(_ replicas: [(ordinal: Int64, pod: SetPod)], unhealthy: Int) {
     guard let rolling = members.rollingUpdate else { return }
-    let given = rolling.maxUnavailable?.scaled(of: Int64(members.wanted.count), rounding: .down)
-    let downMax = max(1, given ?? 1)
-    var down = unhealthy
+    let given = rolling.maxUnavailable?.scaled(
+      of: Int64(members.desiredOrdinals.count), rounding: .down)
+    let maxUnavailable = max(1, given ?? 1)
+    var unavailable = unhealthy
     var doneAbove: Int64 = 0
-    for (ordinal, pod) in replicas where ordinal >= members.firstUpdated {
-      guard members.wanted.upperBound - 1 - ordinal - doneAbove < downMax else { return }
+    for (ordinal, pod) in replicas where ordinal >= members.partitionOrdinal {
+      guard members.desiredOrdinals.upperBound - 1 - ordinal - doneAbove < maxUnavailable else {
+        return
+      }
       if pod.isUpdated {
         if pod.isHealthy { doneAbove += 1 }
         continue
       }
       if pod.isHealthy {
-        guard given == nil || down < downMax else { return }
-        down += 1
+        guard given == nil || unavailable < maxUnavailable else { return }
+        unavailable += 1
       }
       delete(pod, at: ordinal)
     }
   }
 
   private mutating func delete(_ pod: SetPod, at ordinal: Int64) {
-    guard !pod.isLeaving, deleted.insert(ordinal).inserted else { return }
-    decision.steps.append(control.delete(pod.object, message: success("delete", ordinal)))
+    guard !pod.isTerminating, deleted.insert(ordinal).inserted else { return }
+    decision.steps.append(control.delete(pod.object, message: successMessage("delete", ordinal)))
   }
 
-  private func success(_ verb: String, _ ordinal: Int64) -> String {
+  private func successMessage(_ verb: String, _ ordinal: Int64) -> String {
     let identity = members.identity(ordinal)
     return "\(verb) Pod \(identity.podName) in StatefulSet \(identity.set.meta.name) successful"
   }

@@ -1,13 +1,13 @@
 public import Objects
 public import ReconcilerKit
 
-/// Lets claims and volumes go once nothing uses them (kube-controller-manager's pvc-protection and
-/// pv-protection controllers): admission gives each a finalizer, and this takes it off again.
+/// Allows claims and volumes to be deleted once they are unused, by removing the finalizer that
+/// admission adds (kube-controller-manager's pvc-protection and pv-protection controllers).
 ///
-///     claim: marked --> no pod on a node that has not ended names it --> finalizer off: gone
-///     volume: marked --> not bound to a claim --> finalizer off: gone
+///     claim:  terminating --> no scheduled, non-terminal pod uses it --> finalizer removed
+///     volume: terminating --> not bound to a claim --> finalizer removed
 ///
-/// No node starts a pod whose claim is on its way out, so that none can come to use it meanwhile.
+/// Nodes do not start pods whose claim is terminating, so no new user can appear in the meantime.
 public struct StorageProtection: Reconciler {
   public let name = "storage-protection"
   public let electsLeader = true
@@ -20,11 +20,13 @@ public struct StorageProtection: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let object = new ?? old, let key = object.objectKey else { return [] }
     switch key.kind {
     case .persistentVolumeClaim, .persistentVolume:
-      return ([object] + view.members(of: .volumes(naming: key))).filter(\.meta.isBeingDeleted)
+      return ([object] + view.members(of: .volumes(referencing: key))).filter(\.meta.isBeingDeleted)
         .map { .key($0.key) }
     case .pod:
       return (old?.claimKeys ?? []).filter { view[$0]?.meta.isBeingDeleted == true }
@@ -33,11 +35,12 @@ public struct StorageProtection: Reconciler {
     }
   }
 
-  /// A pod that has stopped and only waits for its own claim to go must not hold that claim.
+  /// Whether a pod uses a claim. A stopped pod that only waits for the deletion of its own claim
+  /// does not.
   private static func uses(_ pod: StoredObject, _ claim: StoredObject) -> Bool {
     let awaitsClaim =
       pod.meta.deletionGraceSeconds == 0 && claim.meta.controller?.uid == pod.meta.uid
-    return pod.pod?.node.isEmpty == false && pod.pod?.hasEnded == false && !awaitsClaim
+    return pod.pod?.node.isEmpty == false && pod.pod?.isTerminal == false && !awaitsClaim
   }
 
   public func reconcile(
@@ -50,24 +53,28 @@ public struct StorageProtection: Reconciler {
       let isUsed =
         view.members(of: .users(ofClaim: key)).contains { Self.uses($0, object) }
         || !view.unreadableObjects(.pod, in: key.namespace).isEmpty
-      return isUsed ? .nothing : Self.free(object, of: Self.claimFinalizer, in: view)
+      return isUsed ? .nothing : Self.removeFinalizer(object, named: Self.claimFinalizer, in: view)
     case .persistentVolume:
-      // The phase follows the binding by one write.
+      // The phase is updated one write after the binding.
       let volume = PersistentVolume(object)
       let isBound =
         volume?.phase == "Bound" || volume?.claim(in: view)?.volumeName == key.name
         || volume?.claimKey.map { view.isUnreadable(.object($0)) } == true
-      return isBound ? .nothing : Self.free(object, of: Self.volumeFinalizer, in: view)
+      return isBound
+        ? .nothing : Self.removeFinalizer(object, named: Self.volumeFinalizer, in: view)
     default: return .nothing
     }
   }
 
-  /// Only a view that has heard of everything up to the object's mark can say that nobody uses it.
-  static func free(
-    _ object: StoredObject, of finalizer: String, in view: ClusterView
+  /// Removes a finalizer once the view has reached the object's deletion. Before that, a user of
+  /// the object may be missing from the view.
+  static func removeFinalizer(
+    _ object: StoredObject, named finalizer: String, in view: ClusterView
   ) -> Plan {
     guard object.meta.finalizers.contains(finalizer) else { return .nothing }
-    guard view.reached >= object.modRevision else { return .waiting(for: object.modRevision) }
-    return Plan([Step([.free(object, of: finalizer)])])
+    guard view.syncedRevision >= object.modRevision else {
+      return .waiting(for: object.modRevision)
+    }
+    return Plan([Step([.removingFinalizer(object, named: finalizer)])])
   }
 }

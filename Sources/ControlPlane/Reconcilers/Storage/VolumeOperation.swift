@@ -1,28 +1,31 @@
 import Objects
 import ReconcilerKit
 
-/// The current order for a volume on a node, and the node's response to it.
+/// The desired state of a volume on a node, and the node's response to it.
 struct VolumeOperation {
-  let orderKey: StoreKey
-  /// The key that holds the order.
+  let desiredKey: StoreKey
+  /// The stored entry with the desired state.
   let entry: StoredObject?
-  let order: VolumeOrder?
-  /// Nil until the node has responded to this revision of the order.
+  let desired: DesiredVolumeState?
+  /// Nil until the node has responded to this revision of the desired state.
   let outcome: VolumeOutcome?
   private let report: StoredObject?
 
   init(node: String, name: String, view: ClusterView) {
     let key = StoreKey.desiredVolume(node: node, name: name)
     let (entry, report) = (view[key], view[.actualVolume(node: node, name: name)])
-    (orderKey, self.entry, self.report) = (key, entry, report)
-    order = entry.flatMap { VolumeOrder($0.json) }
+    (desiredKey, self.entry, self.report) = (key, entry, report)
+    desired = entry.flatMap { DesiredVolumeState($0.json) }
     outcome = entry.flatMap { entry in
-      report.flatMap { VolumeOutcome($0.json, answering: entry.modRevision) }
+      report.flatMap { VolumeOutcome($0.json, forRevision: entry.modRevision) }
     }
   }
 
-  func give(_ order: VolumeOrder) -> Intent { .put(orderKey, order.json, from: entry) }
+  func setDesired(_ desired: DesiredVolumeState) -> Intent {
+    .put(desiredKey, desired.json, from: entry)
+  }
 
-  /// Removes the report too, because its node may never come back to do that.
-  var withdrawal: [Intent] { [entry, report].compactMap { $0.map(Intent.remove) } }
+  /// The writes that remove the entry and the report. The node may never return to remove its
+  /// report.
+  var removalIntents: [Intent] { [entry, report].compactMap { $0.map(Intent.remove) } }
 }

@@ -2,14 +2,14 @@ import Base
 import JSON
 import Objects
 
-/// Describes what a node has reported of one container.
+/// Describes the status that a node has reported for one container.
 struct ContainerReport {
   private let pod: StoredObject
   private let status: CoreV1.ContainerStatus
   private let spec: CoreV1.Container?
   let isInit: Bool
 
-  /// Init containers come first.
+  /// Returns the reports of a pod's containers, init containers first.
   static func all(of pod: StoredObject) -> [ContainerReport] {
     func reports(_ statuses: [CoreV1.ContainerStatus], _ specs: [CoreV1.Container], isInit: Bool)
       -> [ContainerReport]
@@ -27,7 +27,7 @@ struct ContainerReport {
   var title: String { "\(isInit ? "init " : "")container \(status.name)" }
   var isReady: Bool { status.ready }
   var isRunning: Bool { status.state.running != nil }
-  var hasSucceeded: Bool { status.state.terminated?.exitCode == 0 && !isLooping }
+  var hasSucceeded: Bool { status.state.terminated?.exitCode == 0 && !isCrashLooping }
 
   var waitingMessage: String? {
     status.state.waiting.flatMap { $0.message.isEmpty ? nil : clause(of: $0.message) }
@@ -45,15 +45,16 @@ struct ContainerReport {
     status.state.terminated ?? status.lastState.terminated
   }
 
-  /// A container that keeps exiting is seen in any state, and only sometimes in its back-off.
-  private var isLooping: Bool {
+  /// Whether the container is crash-looping. It can be observed in any state, not only in
+  /// CrashLoopBackOff.
+  private var isCrashLooping: Bool {
     status.state.waiting?.reason == "CrashLoopBackOff"
-      || (restarts > 1 && !isReady && exit != nil && pod.pod?.hasEnded == false
+      || (restarts > 1 && !isReady && exit != nil && pod.pod?.isTerminal == false
         && !(isInit && status.state.terminated?.exitCode == 0))
   }
 
   /// Describes the container's last termination; nil if it has never terminated.
-  var ending: String? {
+  var terminationDescription: String? {
     guard let exit else { return nil }
     switch exit.reason {
     case "OOMKilled":
@@ -64,7 +65,7 @@ struct ContainerReport {
     }
   }
 
-  var remedy: String {
+  var suggestion: String {
     switch exit?.reason {
     case "OOMKilled": "give it more memory"
     case "StartError" where exit?.message.contains(bytes: "cgroup") == true:
@@ -76,30 +77,31 @@ struct ContainerReport {
   }
 
   /// Explains a container failure that will not resolve automatically; nil if there is none.
-  var trouble: Explanation? {
+  var problem: Explanation? {
     let image = awaitedVolumeImage ?? spec?.image ?? ""
     let policy = awaitedVolumeImage == nil ? "imagePullPolicy" : "the volume's pullPolicy"
     switch status.state.waiting?.reason {
     case "ErrImagePull", "ImagePullBackOff", "InvalidImageName":
       return Explanation(
         "the image \(image) cannot be pulled", pullFailure,
-        remedy: "check the image name, the registry and the pod's imagePullSecrets")
+        suggestion: "check the image name, the registry and the pod's imagePullSecrets")
     case "ErrImageNeverPull":
       return Explanation(
         "the image \(image) is not on the node, and \(policy) is Never",
-        remedy: "load it with 'keelson image load', or change \(policy)")
+        suggestion: "load it with 'keelson image load', or change \(policy)")
     case "CreateContainerConfigError", "CreateContainerError", "RunContainerError":
       return Explanation(
         "\(title) cannot be created", waitingMessage ?? "the node reported no reason")
     default:
-      guard isLooping, let ending else { return nil }
+      guard isCrashLooping, let terminationDescription else { return nil }
       return Explanation(
-        "\(title) keeps exiting", "after \(counted(restarts, "restart")) it \(ending)",
-        remedy: remedy)
+        "\(title) keeps exiting",
+        "after \(pluralize(restarts, "restart")) it \(terminationDescription)",
+        suggestion: suggestion)
     }
   }
 
-  /// The image of a volume, if the container waits for that and not for its own.
+  /// The image of a volume, if the container is waiting for that image instead of its own.
   private var awaitedVolumeImage: String? {
     let volumes = CoreV1.Pod(pod).spec.value["volumes"]?.array ?? []
     return volumes.compactMap { $0["image"]?["reference"]?.string }.first {
@@ -107,7 +109,7 @@ struct ContainerReport {
     }
   }
 
-  /// A back-off's message has that of the last pull at its end.
+  /// The error of the last pull, which is at the end of a backoff message.
   private var pullFailure: String {
     let message = waitingMessage ?? "the node reported no reason"
     return message.split(separator: "ErrImagePull: ").last.map(String.init) ?? message

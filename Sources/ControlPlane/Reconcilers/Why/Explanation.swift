@@ -1,37 +1,37 @@
 import Base
 
-/// A chain of causes from what was wanted of an object to what blocks it.
+/// A chain of causes, from an object's observed state to the root cause.
 public struct Explanation: Equatable, Sendable {
-  /// Whole clauses, each of which is so because of the next one.
+  /// Complete clauses, each caused by the next one.
   public private(set) var chain: [String]
-  /// Says what would help, as a clause.
-  public internal(set) var remedy: String?
-  /// Rows with numbers, below a row of titles.
+  /// A suggested fix, as a clause.
+  public internal(set) var suggestion: String?
+  /// A table with details. The first row is the header.
   var table: [[String]] = []
   /// Lines that follow the table.
   var notes: [String] = []
 
-  init(_ chain: String..., remedy: String? = nil) {
-    (self.chain, self.remedy) = (chain, remedy)
+  init(_ chain: String..., suggestion: String? = nil) {
+    (self.chain, self.suggestion) = (chain, suggestion)
   }
 
-  /// Returns the explanation of something that is so because of this.
+  /// Returns the explanation with `effect` prepended as a consequence.
   func causing(_ effect: String) -> Explanation {
     var longer = self
     longer.chain.insert(effect, at: 0)
     return longer
   }
 
-  /// The causes and the remedy as one sentence.
+  /// The causes and the suggestion as one sentence.
   public var sentence: String {
     var text = chain[0]
-    for (place, clause) in chain.dropFirst().enumerated() {
-      text += (place == 0 ? " because " : ": ") + clause
+    for (index, clause) in chain.dropFirst().enumerated() {
+      text += (index == 0 ? " because " : ": ") + clause
     }
-    return text + (remedy.map { "; \($0)" } ?? "") + "."
+    return text + (suggestion.map { "; \($0)" } ?? "") + "."
   }
 
-  /// The numbers behind the sentence, as lines; empty where there are none.
+  /// The table and notes as lines of text. May be empty.
   public var details: String {
     let parts = [TextTable.kubectl.text(table), notes.map { $0 + "\n" }.joined()]
     return parts.filter { !$0.isEmpty }.joined(separator: "\n")
@@ -39,17 +39,17 @@ public struct Explanation: Equatable, Sendable {
 }
 
 /// Returns `1 pod` or `3 pods`.
-func counted(_ count: some BinaryInteger, _ noun: String) -> String {
+func pluralize(_ count: some BinaryInteger, _ noun: String) -> String {
   "\(count) \(noun)\(count == 1 ? "" : "s")"
 }
 
 /// Returns `a, b and c`.
-func listed(_ items: [String]) -> String {
+func formatList(_ items: [String]) -> String {
   guard let last = items.last, items.count > 1 else { return items.joined() }
   return items.dropLast().joined(separator: ", ") + " and " + last
 }
 
-/// Makes a clause of somebody else's message: one line, without a full stop.
+/// Converts a message to a clause: one line, without a final period.
 func clause(of message: String) -> String {
   var text = message.split(whereSeparator: \.isWhitespace).joined(separator: " ")
   while text.last == "." { text.removeLast() }

@@ -17,7 +17,7 @@ extension CoreV1.PodTemplateSpec {
     meta.annotations = metadata.annotations
     meta.annotations.merge(annotations)
     meta.finalizers = metadata.finalizers
-    meta.ownerReferences = owner.asController
+    meta.ownerReferences = owner.controllerReferences
     return CoreV1.Pod {
       ($0.apiVersion, $0.kind, $0.metadata, $0.spec) = (
         Kind.pod.apiVersion, Kind.pod.name, meta, spec
@@ -27,7 +27,7 @@ extension CoreV1.PodTemplateSpec {
 }
 
 extension LabelSelector {
-  /// Reads a workload's `spec.selector`. Returns nil if it is invalid, selects everything, or does
+  /// Parses a workload's `spec.selector`. Returns nil if it is invalid, selects everything, or does
   /// not select the workload's own template, since such a workload would create pods forever.
   init?(ofWorkload workload: StoredObject) {
     let template = AnyKind.Workload(workload).spec.template

@@ -4,21 +4,21 @@ public import Objects
 public import ReconcilerKit
 public import Schemas
 
-/// Makes objects as manifests want them, as kubectl does it.
+/// Creates or updates objects from manifests, like `kubectl apply`.
 ///
-/// Client-side apply keeps what the user last applied with the object, so that a field that the
-/// manifest no longer names goes, and a field that somebody else set stays. Server-side apply keeps
-/// account of who set which field instead.
+/// Client-side apply stores the last applied manifest with the object, so that fields removed from
+/// the manifest are deleted and fields set by others are preserved. Server-side apply tracks field
+/// ownership instead.
 public struct ManifestApply: Sendable {
   public let registry: ObjectRegistry
   public let mode: Mode
-  /// Whose the written fields become.
+  /// The field manager that owns the written fields.
   public let fieldManager: String
 
   public enum Mode: Equatable, Sendable {
     case clientSide
-    /// `takesFields`: from other managers too.
-    case serverSide(takesFields: Bool)
+    /// With `force`, fields owned by other managers are taken over.
+    case serverSide(force: Bool)
   }
 
   public enum Outcome: String, Sendable {
@@ -28,23 +28,23 @@ public struct ManifestApply: Sendable {
     case appliedByServer = "serverside-applied"
   }
 
-  /// What applying one manifest takes.
+  /// The write that applies one manifest.
   public struct Change {
     public let intent: Intent
-    /// Without writes where nothing is to be changed.
+    /// Has no writes if nothing changes.
     public let transaction: ObjectTransaction
     public let outcome: Outcome
-    /// If this is set, an API server has to admit the change, and `transaction` is only a forecast.
+    /// If set, an API server must admit the change, and `transaction` is only a prediction.
     public var delegated: DelegatedStep?
   }
 
-  /// Where the last applied manifest is kept.
+  /// The annotation with the last applied manifest.
   public static let annotation = LastApplied.annotation
 
-  /// Namespaces that exist in every cluster, as kube-apiserver makes them.
+  /// The namespaces that kube-apiserver creates in every cluster.
   public static let systemNamespaces = ["default", "kube-node-lease", "kube-public", "kube-system"]
 
-  /// `fieldManager`: nil for kubectl's own name.
+  /// A nil `fieldManager` uses kubectl's name.
   public init(registry: ObjectRegistry, mode: Mode = .clientSide, fieldManager: String? = nil) {
     self.registry = registry
     self.mode = mode
@@ -52,57 +52,58 @@ public struct ManifestApply: Sendable {
       fieldManager ?? (mode == .clientSide ? "kubectl-client-side-apply" : "kubectl")
   }
 
-  /// What must be read before these manifests can be applied: each key once.
+  /// Returns the distinct keys that must be read before these manifests can be applied.
   public static func keys(of manifests: [Manifest]) -> [ObjectKey] {
     var keys: [ObjectKey] = []
     var seen: Set<ObjectKey> = []
     for manifest in manifests {
-      var wanted = [manifest.key]
+      var needed = [manifest.key]
       if !manifest.namespace.isEmpty {
-        wanted += [ObjectKey(.namespace, name: manifest.namespace), DefaultPodSecurity.key]
+        needed += [ObjectKey(.namespace, name: manifest.namespace), DefaultPodSecurity.key]
       }
       if let definition = manifest.kind.custom?.definition.object.objectKey {
-        wanted.append(definition)
+        needed.append(definition)
       }
-      for key in wanted where seen.insert(key).inserted { keys.append(key) }
+      for key in needed where seen.insert(key).inserted { keys.append(key) }
     }
     return keys
   }
 
-  /// What admission reads beside those keys: everything below these prefixes, each once.
+  /// Returns the distinct key prefixes that admission reads in addition to those keys.
   public func admissionPrefixes(of manifests: [Manifest]) -> [Bytes] {
     let namespaces = Set(manifests.map(\.namespace).filter { !$0.isEmpty }).sorted()
     var prefixes: [Bytes] = []
-    for collection in registry.admissionCollections + Self.moreCollections(manifests) {
+    for collection in registry.admissionCollections + Self.additionalCollections(manifests) {
       guard case .objects(let kind) = collection, kind.isNamespaced else {
         if collection != .objects(.namespace) { prefixes.append(collection.prefix) }
         continue
       }
-      prefixes += namespaces.map { Bytes("/registry/\(kind.folder)/\($0)/") }
+      prefixes += namespaces.map { Bytes("/registry/\(kind.directory)/\($0)/") }
     }
     return prefixes
   }
 
-  /// What is read for kinds that users make and reconcilers do not.
-  private static func moreCollections(_ manifests: [Manifest]) -> [Collection] {
+  /// Returns the collections that are needed only for kinds that users create and reconcilers do
+  /// not.
+  private static func additionalCollections(_ manifests: [Manifest]) -> [Collection] {
     let kinds = Set(manifests.map(\.kind))
     var collections: [Collection] = []
     if kinds.contains(.service) { collections += [.allocations, .objects(.serviceCIDR)] }
-    if let ingresses = Kind.kept(plural: "ingresses"), kinds.contains(ingresses),
-      let classes = Kind.kept(plural: "ingressclasses")
+    if let ingresses = Kind.stored(plural: "ingresses"), kinds.contains(ingresses),
+      let classes = Kind.stored(plural: "ingressclasses")
     {
       collections.append(.objects(classes))
     }
     return collections
   }
 
-  /// The account that the controller of accounts makes in each namespace, where a Pod is to run as
-  /// it and the view lacks it.
+  /// Returns the default service account if a Pod needs it and its controller has not created it
+  /// yet.
   public func missingAccount(of manifest: Manifest, in view: ClusterView) -> ObjectKey? {
     registry.awaitedAccount(of: manifest.json, manifest.kind, in: manifest.namespace, view)
   }
 
-  /// The system namespaces that these manifests need and the view lacks.
+  /// Returns the system namespaces that these manifests need and the view lacks.
   public static func missingNamespaces(
     for manifests: [Manifest], in view: ClusterView
   ) -> [String] {
@@ -120,7 +121,7 @@ public struct ManifestApply: Sendable {
     ])
   }
 
-  /// What applies one manifest to what the view has.
+  /// Computes the change that applies one manifest to the view.
   public func change(
     for manifest: Manifest, in view: ClusterView, context: inout PlanContext
   ) throws(ManifestFailure) -> Change {
@@ -128,18 +129,18 @@ public struct ManifestApply: Sendable {
     let manager = FieldManager(
       name: fieldManager, operation: mode == .clientSide ? .update : .apply,
       apiVersion: manifest.served.apiVersion)
-    let writer = context.manager
+    let previousManager = context.manager
     context.manager = manager
-    defer { context.manager = writer }
-    let wanted: JSONObject
+    defer { context.manager = previousManager }
+    let desired: JSONObject
     switch mode {
-    case .clientSide: wanted = try Self.merged(manifest, into: current?.json)
-    case .serverSide(let takesFields):
-      wanted = try Self.applied(
-        manifest, to: current?.json, by: manager, takesFields: takesFields, at: context.now)
+    case .clientSide: desired = try Self.merged(manifest, into: current?.json)
+    case .serverSide(let force):
+      desired = try Self.applied(
+        manifest, to: current?.json, by: manager, force: force, at: context.now)
     }
     let intent: Intent =
-      current.map { .update(from: $0, to: wanted) } ?? .create(manifest.kind, wanted)
+      current.map { .update(from: $0, to: desired) } ?? .create(manifest.kind, desired)
     let transaction: ObjectTransaction
     var delegated: DelegatedStep?
     do throws(Rejection) {
@@ -156,8 +157,8 @@ public struct ManifestApply: Sendable {
     return Change(intent: intent, transaction: transaction, outcome: outcome, delegated: delegated)
   }
 
-  /// Returns the Txn as it would be without webhooks and policies, so that later manifests can be
-  /// checked against it. An object that is invalid is not refused here: a webhook may mend it.
+  /// Returns the Txn without webhooks and policies, so that later manifests can be checked against
+  /// it. An invalid object is not rejected here, because a webhook may fix it.
   private func forecast(
     of intent: Intent, in view: ClusterView, context: inout PlanContext
   ) -> ObjectTransaction {
@@ -167,7 +168,7 @@ public struct ManifestApply: Sendable {
       ?? ObjectTransaction()
   }
 
-  /// What kubectl itself warns of.
+  /// Returns the warnings that kubectl would print.
   public func warnings(about manifest: Manifest, in view: ClusterView) -> [String] {
     guard mode == .clientSide, let current = view[manifest.key],
       current.json["metadata"]?["annotations"]?[Self.annotation] == nil
@@ -180,26 +181,25 @@ public struct ManifestApply: Sendable {
     ]
   }
 
-  /// What is wrong with these manifests when they are applied one after the other to what the view
-  /// has. Nothing is written.
+  /// Returns the problems of applying these manifests in order to the view. Nothing is written.
   public func problems(
     of manifests: [Manifest], in view: ClusterView, context: PlanContext
   ) -> [ManifestProblem] {
     forecast(manifests, in: view, context).problems
   }
 
-  /// Returns the view as the manifests leave it, and what is wrong with those that it lacks.
+  /// Returns the view after applying the manifests, and the problems of those that failed.
   func forecast(
     _ manifests: [Manifest], in view: ClusterView, _ context: PlanContext
   ) -> (view: ClusterView, problems: [ManifestProblem]) {
     var problems: [ManifestProblem] = []
     var view = view
     var context = context
-    // Above every revision of the view, as the store's next ones would be.
+    // Higher than every revision in the view, like the store's next revisions.
     var revision = Int64.max / 2
     for manifest in manifests {
       if let account = missingAccount(of: manifest, in: view) {
-        // It comes by itself: whoever writes the Pod waits for it.
+        // The account is created automatically, and the writer of the Pod waits for it.
         revision += 1
         _ = view.put(Self.account(account, at: revision))
       }
@@ -211,14 +211,14 @@ public struct ManifestApply: Sendable {
         continue
       }
       revision += 1
-      do throws(ClusterView.Refusal) {
+      do throws(ClusterView.CompareFailure) {
         try view.apply(transaction, at: revision)
       } catch {
         preconditionFailure("a Txn does not fit the view that it was made from")
       }
       if manifest.kind == .customResourceDefinition {
         revision += 1
-        Self.settle(manifest.name, in: &view, at: revision, context)
+        Self.establish(manifest.name, in: &view, at: revision, context)
       }
     }
     return (view, problems)
@@ -236,9 +236,9 @@ public struct ManifestApply: Sendable {
 
   // MARK: - Merging
 
-  /// What the API server applies itself.
+  /// Merges with server-side apply.
   private static func applied(
-    _ manifest: Manifest, to current: JSONObject?, by manager: FieldManager, takesFields: Bool,
+    _ manifest: Manifest, to current: JSONObject?, by manager: FieldManager, force: Bool,
     at now: WallTime
   ) throws(ManifestFailure) -> JSONObject {
     do throws(ApplyFailure) {
@@ -247,31 +247,31 @@ public struct ManifestApply: Sendable {
       return try ManagedFields.apply(
         KindVersion.stored(json, of: manifest.kind),
         to: current.map { ManagedFields.upgraded($0, to: manager) }, of: manifest.kind,
-        by: manager, force: takesFields, at: now)
+        by: manager, force: force, at: now)
     } catch {
       throw .notApplied(error)
     }
   }
 
-  /// kubectl's merge, in the version that the manifest speaks.
+  /// Merges with kubectl's three-way merge, in the manifest's API version.
   private static func merged(
     _ manifest: Manifest, into current: JSONObject?
   ) throws(ManifestFailure) -> JSONObject {
     let type = Schema.kubernetes.type(of: manifest.served)
     guard let current else {
-      var wanted = LastApplied.annotated(manifest.json)
-      // What a file of an older object remembers says nothing of a new one (kubectl's helper).
-      wanted.edit("metadata") { $0["resourceVersion"] = nil }
+      var desired = LastApplied.annotated(manifest.json)
+      // A resourceVersion in the file does not apply to a new object (kubectl's helper).
+      desired.edit("metadata") { $0["resourceVersion"] = nil }
       return KindVersion.stored(
-        type?.decoded(wanted, dropsNullEntries: true) ?? wanted, of: manifest.kind)
+        type?.decoded(desired, dropsNullEntries: true) ?? desired, of: manifest.kind)
     }
-    let shown = KindVersion.shown(current, as: manifest.served)
+    let shown = KindVersion.served(current, as: manifest.served)
     let written = LastApplied.annotated(manifest.json)
-    // A null takes away what is there.
-    let wanted =
+    // Nulls are preserved, because a null deletes the existing field.
+    let desired =
       type.map { written.keepingNulls(in: $0.decoded(written, dropsNullEntries: true)) } ?? written
     let patch = ThreeWayMerge.patch(
-      original: LastApplied.manifest(of: shown), modified: wanted, current: shown, type: type)
+      original: LastApplied.manifest(of: shown), modified: desired, current: shown, type: type)
     do throws(StrategicMergeError) {
       let merged = try StrategicMerge.apply(patch, to: shown, type: type)
       return KindVersion.stored(
@@ -283,13 +283,13 @@ public struct ManifestApply: Sendable {
 }
 
 extension JSONObject {
-  /// `other` with those of this object's members that are null here and absent there.
+  /// Returns `other` plus the fields that are null in this object and absent in `other`.
   fileprivate func keepingNulls(in other: JSONObject) -> JSONObject {
     var result = other
     for member in members {
       switch (member.value, other[member.name]) {
       case (.null, nil): result[member.name] = .null
-      case (let value, let now?): result[member.name] = value.keepingNulls(in: now)
+      case (let value, let otherValue?): result[member.name] = value.keepingNulls(in: otherValue)
       case (_, nil): continue
       }
     }
@@ -300,23 +300,24 @@ extension JSONObject {
 extension JSONValue {
   fileprivate func keepingNulls(in other: JSONValue) -> JSONValue {
     switch (self, other) {
-    case (.object(let object), .object(let now)): .object(object.keepingNulls(in: now))
-    case (.array(let elements), .array(let now)):
-      .array(zip(elements, now).map { $0.keepingNulls(in: $1) })
+    case (.object(let object), .object(let otherValue)):
+      .object(object.keepingNulls(in: otherValue))
+    case (.array(let elements), .array(let otherValue)):
+      .array(zip(elements, otherValue).map { $0.keepingNulls(in: $1) })
     default: other
     }
   }
 }
 
-/// Why a manifest is not applied.
+/// The reason why a manifest was not applied.
 public enum ManifestFailure: Error, Equatable, Sendable {
   case rejected(Rejection)
-  /// By server-side apply.
+  /// Server-side apply failed.
   case notApplied(ApplyFailure)
 }
 
 extension ManifestFailure {
-  /// At the lines of the manifest.
+  /// Returns the problems, with their lines in the manifest.
   public func problems(of manifest: Manifest) -> [ManifestProblem] {
     switch self {
     case .rejected(let rejection): rejection.problems(of: manifest)

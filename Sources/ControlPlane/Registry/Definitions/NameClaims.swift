@@ -2,62 +2,64 @@ import Base
 import Objects
 import Schemas
 
-/// Decides which of its names a definition gets, among those of its group (apiextensions
+/// Decides which of its requested names a CRD is granted within its group (apiextensions
 /// NamingConditionController).
 ///
-/// Unlike in Kubernetes, only an established definition holds names. So two that wait cannot block
-/// each other for good: the older one is established.
+/// Unlike in Kubernetes, only an established CRD holds names. Two pending CRDs thus cannot block
+/// each other permanently: the older one is established.
 struct NameClaims {
-  /// Plurals, singulars and short names share one space, and kinds and list kinds another.
+  /// Plurals, singulars and short names share one namespace, and kinds and list kinds another.
   private var resources: Set<String> = []
   private var kinds: Set<String> = []
 
   struct Outcome {
     var accepted: DefinedNames
-    /// Only the last conflict that was found is told.
+    /// Only the last conflict found is reported.
     var conflict: (reason: String, message: String)?
   }
 
-  /// Takes the names that the others hold, and those that older ones are about to get.
+  /// Collects the names that other CRDs hold, and those that older ones are about to be granted.
   init(against own: CustomDefinition, in group: [CustomDefinition]) {
-    for other in group where other.isEstablished { hold(other.accepted) }
+    for other in group where other.isEstablished { reserve(other.accepted) }
     let older = group.filter { $0.object.createRevision < own.object.createRevision }
     for other in older.sorted(by: { $0.object.createRevision < $1.object.createRevision })
-    where !other.isEstablished || other.wanted != other.accepted {
+    where !other.isEstablished || other.requested != other.accepted {
       let outcome = outcome(for: other)
-      if other.isEstablished || outcome.conflict == nil { hold(outcome.accepted) }
+      if other.isEstablished || outcome.conflict == nil { reserve(outcome.accepted) }
     }
   }
 
-  private mutating func hold(_ names: DefinedNames) {
+  private mutating func reserve(_ names: DefinedNames) {
     resources.formUnion(names.resourceNames)
     kinds.formUnion(names.kindNames)
   }
 
-  /// A name that is taken stays as the definition had it before.
+  /// Returns the accepted names. For a name that is in use, the CRD keeps its previous one.
   func outcome(for definition: CustomDefinition) -> Outcome {
-    let wanted = definition.wanted
+    let requested = definition.requested
     let held = definition.isEstablished ? definition.accepted : DefinedNames(nil)
     var outcome = Outcome(accepted: held)
     func claim<Name>(
       _ path: WritableKeyPath<DefinedNames, Name>, _ names: [String], _ reason: String,
       isKind: Bool = false
     ) {
-      let taken = isKind ? kinds : resources
+      let used = isKind ? kinds : resources
       let own = Set(isKind ? held.kindNames : held.resourceNames)
-      let texts = names.filter { taken.contains($0) && !own.contains($0) }.map {
+      let texts = names.filter { used.contains($0) && !own.contains($0) }.map {
         "\(GoText.quoted($0)) is already in use"
       }
-      guard !texts.isEmpty else { return outcome.accepted[keyPath: path] = wanted[keyPath: path] }
+      guard !texts.isEmpty else {
+        return outcome.accepted[keyPath: path] = requested[keyPath: path]
+      }
       let message = texts.count == 1 ? texts[0] : "[\(texts.joined(separator: ", "))]"
       outcome.conflict = (reason, message)
     }
-    claim(\.plural, [wanted.plural], "PluralConflict")
-    claim(\.aliases.singular, [wanted.aliases.singular], "SingularConflict")
-    claim(\.aliases.shortNames, wanted.aliases.shortNames, "ShortNamesConflict")
-    claim(\.kind, [wanted.kind], "KindConflict", isKind: true)
-    claim(\.listKind, [wanted.listKind], "ListKindConflict", isKind: true)
-    outcome.accepted.aliases.categories = wanted.aliases.categories
+    claim(\.plural, [requested.plural], "PluralConflict")
+    claim(\.aliases.singular, [requested.aliases.singular], "SingularConflict")
+    claim(\.aliases.shortNames, requested.aliases.shortNames, "ShortNamesConflict")
+    claim(\.kind, [requested.kind], "KindConflict", isKind: true)
+    claim(\.listKind, [requested.listKind], "ListKindConflict", isKind: true)
+    outcome.accepted.aliases.categories = requested.aliases.categories
     return outcome
   }
 }

@@ -3,31 +3,31 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Deletes a pod if its disruption budget allows it: the decision behind `pods/NAME/eviction`.
+/// Deletes a pod if its disruption budget allows it. Implements `pods/NAME/eviction`.
 ///
-/// The budget and the pod change in one transaction, so no two evictions spend the same disruption.
-/// The budget's status may be out of date, so the transaction also compares the pods that must stay
-/// healthy.
+/// The budget and the pod change in one transaction, so two evictions never use the same
+/// disruption. The budget's status may be stale, so the transaction also compares the pods that
+/// must stay healthy.
 public enum VoluntaryEviction {
-  public enum Refusal: Error, Hashable, Sendable {
+  public enum Failure: Error, Hashable, Sendable {
     case severalBudgets
     /// The reconciler has not seen the budget's newest spec.
     case unprocessed(budget: String)
-    /// The reconciler cannot count the budget's pods, for this reason.
+    /// The reconciler cannot count the budget's pods, for the given reason.
     case uncounted(budget: String, reason: String)
-    /// Too many evictions wait for the reconciler to see them.
+    /// Too many evictions have not been observed by the reconciler yet.
     case backlog(budget: String)
     case exhausted(budget: String, desired: Int64, healthy: Int64)
   }
 
   private static let disruptedPodsMax = 2000
-  /// The store takes 128 compares in a transaction. Further pods are counted, but not compared.
+  /// A transaction has at most 128 compares. Further pods are counted, but not compared.
   private static let comparedPodsMax = 100
 
   public static func step(
     evicting pod: StoredObject, _ options: DeleteOptions = DeleteOptions(), in view: ClusterView,
     at now: WallTime
-  ) throws(Refusal) -> Step {
+  ) throws(Failure) -> Step {
     var options = options
     if options.disruption == nil {
       options.disruption = Disruption(
@@ -40,8 +40,8 @@ public enum VoluntaryEviction {
       budget.status.disruptionsAllowed, max(0, budget.status.desiredHealthy)
     )
     let healthy = budget.pods(in: view).filter(DisruptionBudget.isHealthy)
-    let staying = healthy.filter { $0.key != pod.key }
-    guard allowed > 0, staying.count >= desired else {
+    let remaining = healthy.filter { $0.key != pod.key }
+    guard allowed > 0, remaining.count >= desired else {
       throw .exhausted(
         budget: budget.stored.meta.name, desired: desired,
         healthy: min(Int64(healthy.count), budget.status.currentHealthy))
@@ -50,11 +50,11 @@ public enum VoluntaryEviction {
     var disrupted = budget.status.disruptedPods ?? JSONObject()
     disrupted[pod.meta.name] = .string(now.rfc3339)
     budget.status.disruptedPods = disrupted
-    let compared = staying.prefix(min(Int(desired), comparedPodsMax))
+    let compared = remaining.prefix(min(Int(desired), comparedPodsMax))
     return Step([budget.update, deletion], guards: compared.map(Guard.unchanged))
   }
 
-  /// Returns how many evictions the budget allows now, one after the other.
+  /// Returns how many consecutive evictions the budget allows now.
   public static func allowance(of budget: DisruptionBudget, in view: ClusterView) -> Int64 {
     guard (try? checkStatus(of: budget)) != nil else { return 0 }
     let healthy = Int64(budget.pods(in: view).count(where: DisruptionBudget.isHealthy))
@@ -62,22 +62,23 @@ public enum VoluntaryEviction {
       0, min(budget.status.disruptionsAllowed, healthy - max(0, budget.status.desiredHealthy)))
   }
 
-  /// Returns nil if the pod's end disrupts nothing.
+  /// Returns the budget that an eviction is charged to, or nil if evicting the pod is no
+  /// disruption.
   public static func budgetToSpend(
     on pod: StoredObject, in view: ClusterView
-  ) throws(Refusal) -> DisruptionBudget? {
-    guard let facts = pod.pod, !facts.hasEnded, facts.phase != .pending, !pod.meta.isBeingDeleted
+  ) throws(Failure) -> DisruptionBudget? {
+    guard let info = pod.pod, !info.isTerminal, info.phase != .pending, !pod.meta.isBeingDeleted
     else { return nil }
     let budgets = DisruptionBudget.covering([pod], in: view)
     guard let budget = budgets.first else { return nil }
     guard budgets.count == 1 else { throw .severalBudgets }
-    if facts.isReady { return budget }
+    if info.isReady { return budget }
     let desired = max(0, budget.status.desiredHealthy)
     let isMet = desired > 0 && budget.status.currentHealthy >= desired
     return isMet || budget.spec.unhealthyPodEvictionPolicy == "AlwaysAllow" ? nil : budget
   }
 
-  private static func checkStatus(of budget: DisruptionBudget) throws(Refusal) {
+  private static func checkStatus(of budget: DisruptionBudget) throws(Failure) {
     let name = budget.stored.meta.name
     if budget.status.observedGeneration < budget.stored.meta.generation {
       throw .unprocessed(budget: name)

@@ -3,13 +3,13 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Holds pods and the templates of workloads to the standards that their namespace's labels choose,
-/// as Kubernetes' PodSecurity admission does.
+/// Checks pods and workload templates against the standards that their namespace's labels select,
+/// like Kubernetes' PodSecurity admission.
 enum PodSecurity {
-  /// A change of a namespace's level looks at so many of its pods.
+  /// The maximum number of existing pods that are checked when a namespace's level changes.
   private static let checkedPodsMax = 3000
 
-  /// Each of these kinds has its pod template at this path.
+  /// The path of the pod template in each kind.
   private static let templatePaths: [String: [String]] = [
     "podtemplates": ["template"], "replicationcontrollers": ["spec", "template"],
     "replicasets": ["spec", "template"], "deployments": ["spec", "template"],
@@ -22,49 +22,52 @@ enum PodSecurity {
     kind.isCustom ? nil : kind == .pod ? [] : templatePaths[kind.plural]
   }
 
-  /// Refuses a pod that breaks the enforced standard, and a namespace with wrong labels. A workload
-  /// is never refused: its pods are.
-  static func judge(
-    _ object: JSONObject, _ attempt: ObjectRegistry.Attempt, in view: ClusterView,
+  /// Rejects a pod that violates the enforced standard, and a namespace with invalid labels.
+  /// Workloads are never rejected, only their pods.
+  static func validate(
+    _ object: JSONObject, _ attempt: ObjectRegistry.WriteAttempt, in view: ClusterView,
     notes: inout AdmissionNotes
   ) throws(Rejection) {
     let kind = attempt.kind
     let isEphemeral = attempt.subresource == Intent.Subresource.ephemeralContainers.rawValue
     guard !kind.isCustom, attempt.subresource.isEmpty || isEphemeral else { return }
     if kind == .namespace {
-      return try judge(namespace: object, replacing: attempt.old, in: view, notes: &notes)
+      return try validate(namespace: object, replacing: attempt.old, in: view, notes: &notes)
     }
     guard let path = podPath(in: kind) else { return }
     let namespace = object["metadata"]?["namespace"]?.string ?? ""
     let labels = SecurityLabels(of: view[ObjectKey(.namespace, name: namespace)], in: view)
     guard !labels.restrictsNothing, let pod = path.reduce(JSONValue.object(object), { $0?[$1] })
     else { return }
-    // A pod that was there before the level keeps its right to new labels and to lose finalizers.
+    // An existing pod can still be updated, for example to remove finalizers, unless its images
+    // change.
     if kind == .pod, let old = attempt.old, images(of: pod) == images(of: .object(old.json)) {
       return
     }
-    func breach(of standard: SecurityStandard) -> String? {
+    func violationMessage(of standard: SecurityStandard) -> String? {
       let violations = standard.violations(of: pod, in: view).map(\.description)
       return violations.isEmpty
         ? nil : "PodSecurity \"\(standard)\": \(violations.joined(separator: ", "))"
     }
     notes.auditAnnotations[SecurityLabels.prefix + "audit-violations"] =
-      breach(of: labels.audit).map { "would violate \($0)" }
+      violationMessage(of: labels.audit).map { "would violate \($0)" }
     if kind == .pod {
       notes.auditAnnotations[SecurityLabels.prefix + "enforce-policy"] = "\(labels.enforce)"
-      if let breach = breach(of: labels.enforce) {
+      if let violationMessage = violationMessage(of: labels.enforce) {
         let name = object["metadata"]?["name"]?.string ?? ""
-        throw .forbidden(kind, name: name, reason: "violates \(breach)")
+        throw .forbidden(kind, name: name, reason: "violates \(violationMessage)")
       }
     }
-    if let breach = breach(of: labels.warn) { notes.warnings.append("would violate \(breach)") }
+    if let violationMessage = violationMessage(of: labels.warn) {
+      notes.warnings.append("would violate \(violationMessage)")
+    }
   }
 
   private static func images(of pod: JSONValue) -> [JSONValue?] {
-    PodSettings(pod, under: SecurityStandard()).containers.map { $0["image"] }
+    PodSecurityChecks(pod, under: SecurityStandard()).containers.map { $0["image"] }
   }
 
-  private static func judge(
+  private static func validate(
     namespace: JSONObject, replacing old: StoredObject?, in view: ClusterView,
     notes: inout AdmissionNotes
   ) throws(Rejection) {
@@ -83,8 +86,8 @@ enum PodSecurity {
     let hadLevel = old.meta.labels[SecurityLabels.prefix + "enforce"] != nil
     let hasLevel = new.meta.labels[SecurityLabels.prefix + "enforce"] != nil
     let (now, was) = (labels.enforce, hasLevel && !hadLevel ? SecurityStandard() : before.enforce)
-    let isEased = was.level == .restricted && now.minorVersion == was.minorVersion
-    guard now != was, now.level != .privileged, !isEased else { return }
+    let isRelaxed = was.level == .restricted && now.minorVersion == was.minorVersion
+    guard now != was, now.level != .privileged, !isRelaxed else { return }
     notes.warnings += warnings(aboutPodsIn: name, under: now, view)
   }
 
@@ -111,7 +114,8 @@ enum PodSecurity {
     return found
   }
 
-  /// Pods that break the same controls share one warning.
+  /// Returns the warnings for a namespace's pods. Pods that violate the same controls share one
+  /// warning.
   private static func warnings(
     aboutPodsIn namespace: String, under standard: SecurityStandard, _ view: ClusterView
   ) -> [String] {
@@ -136,7 +140,8 @@ enum PodSecurity {
     return warnings
       + names.map { reasons, names in
         let others = names.count - 1
-        let more = others == 0 ? "" : " (and \(others) \(PodSettings.plural("other pod", others)))"
+        let more =
+          others == 0 ? "" : " (and \(others) \(PodSecurityChecks.plural("other pod", others)))"
         return "\(names.min() ?? "")\(more): \(reasons)"
       }.sorted()
   }

@@ -8,14 +8,14 @@ public struct TarEntry: Hashable, Sendable {
   public var mode: UInt32
   public var user: UInt32
   public var group: UInt32
-  /// The time of the last change, from 1970.
+  /// The modification time, since the Unix epoch.
   public var modified = Duration.zero
   /// Extended attributes by name.
   public var attributes: [Bytes: Bytes] = [:]
 
   public enum Kind: Hashable, Sendable {
     case file(sizeBytes: Int64)
-    case folder
+    case directory
     case symbolicLink(to: Bytes)
     case hardLink(to: TarPath)
     case characterDevice(major: UInt32, minor: UInt32)

@@ -1,31 +1,31 @@
 public import ImageStoreCore
 public import NodeAgentCore
 
-/// What one node agent is told at its start.
+/// The startup configuration of a node agent.
 public struct AgentConfiguration: Sendable {
   public var node: String
-  /// Everything the agent and its pods' supervisors keep lies below it.
-  public var folder: String
-  /// What the node reports as its InternalIP.
+  /// The root directory for the state of the agent and its pod supervisors.
+  public var directory: String
+  /// The address that the node reports as its InternalIP.
   public var address: String
   public var backoff: RestartBackoff
-  /// The program whose `pod-supervisor` is started for each pod.
+  /// The executable whose `pod-supervisor` subcommand is started for each pod.
   public var executable: String
-  /// Nil: the node serves no logs.
+  /// If nil, the node does not serve logs.
   public var agentPort: AgentPortConfiguration?
-  /// The class of pods that choose none.
+  /// The default runtime class, for pods that do not specify one.
   public var runtime = RuntimeClass.process
   /// Whether pods other than static ones may run as host processes.
   public var allowsHostProcesses = true
-  /// Several nodes may share it.
-  public var imageFolder: String
-  /// Mirrors and credentials of registries, in the form of k3s. The file need not exist.
+  /// The image directory. Several nodes may share it.
+  public var imageDirectory: String
+  /// The path of an optional file with registry mirrors and credentials, in the format of k3s.
   public var registriesFile: String
   public var credentialProviders: CredentialProviders?
-  /// The file of the network namespace from which images are pulled; nil for the agent's own.
+  /// The path of the network namespace for image pulls, or nil to use the agent's own.
   public var pullNetwork: String?
-  /// The manifests of static pods lie here. The folder need not exist.
-  public var manifestFolder: String?
+  /// The directory of static pod manifests. It does not have to exist.
+  public var manifestDirectory: String?
   /// The directory for container logs. Nil selects the default, and an empty path selects the pod
   /// directories.
   public var podLogsDirectory: String?
@@ -38,31 +38,32 @@ public struct AgentConfiguration: Sendable {
   public var registration = NodeRegistration()
   public var imageCollection = ImageCollectionPolicy()
   public var runtimeHandlers = RuntimeHandlers.wellKnown
-  /// Without them pods get no tokens, and no Events are written.
+  /// If nil, pods get no service account tokens and no Events are written.
   public var apiServers: APIServers?
   /// Whether pods start with an empty service account token while no API server responds.
   public var isAPIServerOptional = false
-  /// Without a renewal for this long the store drops the heartbeat; renewed each third of it.
+  /// The TTL of the node's heartbeat lease in the store. It is renewed every third of the TTL.
   public var leaseSeconds: Int64 = 10
 
   public init(
-    node: String, folder: String, address: String, backoff: RestartBackoff = RestartBackoff(),
+    node: String, directory: String, address: String, backoff: RestartBackoff = RestartBackoff(),
     executable: String
   ) {
     self.node = node
-    self.folder = folder
+    self.directory = directory
     self.address = address
     self.backoff = backoff
     self.executable = executable
-    imageFolder = folder + "/images"
-    registriesFile = folder + "/registries.yaml"
+    imageDirectory = directory + "/images"
+    registriesFile = directory + "/registries.yaml"
   }
 
-  /// Names the agent's process while it has a session with the store.
+  /// The name of the file that identifies the agent's process while it has a session with the
+  /// store.
   public static let sessionName = "session"
 
-  var sessionPath: String { folder + "/" + Self.sessionName }
-  var podsFolder: String { NodeDirectory(folder).podsPath }
-  var lockPath: String { folder + "/lock" }
-  var leasePath: String { NodeDirectory(folder).leasePath }
+  var sessionPath: String { directory + "/" + Self.sessionName }
+  var podsDirectory: String { NodeDirectory(directory).podsPath }
+  var lockPath: String { directory + "/lock" }
+  var leasePath: String { NodeDirectory(directory).leasePath }
 }

@@ -3,7 +3,7 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// The steps that protect the host from its pods.
+/// Protects the host from its pods with security modules and cgroup limits.
 extension NodeAgent {
   /// Returns the host's security modules, after loading the default AppArmor profile.
   static func prepareSecurityModules(logger: Logger) -> SecurityModules {
@@ -27,7 +27,7 @@ extension NodeAgent {
     let isEnforced: Bool
     do throws(Errno) {
       capacity = try HostResources.pidCapacity() ?? 0
-      isEnforced = PodCgroups(hierarchy: try CgroupHierarchy.discover()).limitsPIDs
+      isEnforced = HostProcessCgroups(hierarchy: try CgroupHierarchy.discover()).limitsPIDs
     } catch {
       guard resources.requiresPIDLimits else { return nil }
       throw .system("cannot read the host's PID limits", error)
@@ -49,9 +49,9 @@ extension NodeAgent {
   func limitParentCgroup() {
     for setting in parentCgroupSettings {
       do throws(Errno) {
-        try CgroupHome.discover().apply(setting)
+        try ParentCgroup.discover().apply(setting)
       } catch {
-        // The condition `LimitsUnkept` reports an agent that may not write cgroups.
+        // If the agent may not write cgroups, the node condition `LimitsUnkept` reports that.
         if [.notFound, .noDevice, .accessDenied].contains(error) { continue }
         logger.warn(
           "failed to set a limit on the parent cgroup of all pods",

@@ -3,16 +3,16 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// One client's way through one log.
+/// The state of one client's read of one log.
 final class LogStream {
   private let source: Source
   private let follow: Bool
   private var reader: LogFileReader?
-  private var lines: LogLines
-  /// Of the folder that the log is in, where it is followed.
+  private var lines: CRILogDecoder
+  /// The watch on the log's directory, if the client follows the log.
   var watch: DirectoryWatchSource.Token?
-  /// Nil until the request has been answered.
-  var outlet: (any LogOutlet)?
+  /// Nil until the response headers have been sent.
+  var sink: (any LogSink)?
 
   /// The log of one attempt.
   struct Source {
@@ -24,35 +24,35 @@ final class LogStream {
 
   enum Next {
     case bytes(Bytes)
-    /// Nothing now; more may come.
-    case nothing
+    /// No data is available now, but more may be written.
+    case pending
     case end
     case failed(Errno)
   }
 
-  init(_ source: Source, _ options: LogOptions) throws(Errno) {
+  init(_ source: Source, _ options: ContainerLogOptions) throws(Errno) {
     self.source = source
     follow = options.follow
     reader = try LogFileReader(path: source.path, tailLines: options.tailLines)
-    lines = LogLines(options)
+    lines = CRILogDecoder(options)
   }
 
   var path: String { source.path }
 
   func close() { reader = nil }
 
-  /// The next part of the answer.
-  func next(_ places: any LogPlaces) -> Next {
-    // The question first: what is written before a container's end is then read.
+  /// Returns the next part of the response.
+  func next(_ locator: any PodLogLocator) -> Next {
+    // Check the state before reading, so that all output of an exited container is read.
     let isRunning =
       follow
-      && places.logPlace(uid: source.uid)?
+      && locator.logInfo(uid: source.uid)?
         .isRunning(source.container, attempt: source.attempt) == true
     var output = ByteBuffer()
     do throws(Errno) {
       while output.isEmpty, !lines.isDone {
         guard let bytes = try reader?.read(), !bytes.isEmpty else {
-          return isRunning ? .nothing : .end
+          return isRunning ? .pending : .end
         }
         lines.append(bytes, into: &output)
       }

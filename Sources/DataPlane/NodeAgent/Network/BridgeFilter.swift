@@ -2,22 +2,23 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// Sees to it that the host's rules are shown the packets between pods on a CNI plugin's bridge.
+/// Makes netfilter rules apply to the packets between pods on a CNI plugin's bridge.
 ///
-/// Else an endpoint's answer never gets its Service's address back, and no network policy holds
-/// between two such pods. The switches need br_netfilter, and each namespace has its own.
+/// Otherwise, the reply of an endpoint is not translated back to the Service address, and network
+/// policies are not enforced between such pods. The sysctls require br_netfilter, and are per
+/// network namespace.
 final class BridgeFilter: Sendable {
   private let isNeeded = Guarded(false)
 
-  private static let switches = ["iptables", "ip6tables"].map {
+  private static let sysctlPaths = ["iptables", "ip6tables"].map {
     "/proc/sys/net/bridge/bridge-nf-call-\($0)"
   }
 
-  /// Pods are on a bridge, and the kernel has no such switches.
-  var isLacking: Bool { isNeeded.with { $0 } && !Self.switches.allSatisfy(Files.exists) }
+  /// Whether pods use a bridge, but the kernel does not have the sysctls.
+  var isUnavailable: Bool { isNeeded.with { $0 } && !Self.sysctlPaths.allSatisfy(Files.exists) }
 
-  /// Takes the chain by which a pod is connected.
-  func note(_ chain: CNIChain?) throws(HostFailure) {
+  /// Enables the filter if a pod's CNI chain uses the `bridge` plugin.
+  func enableIfNeeded(_ chain: CNIChain?) throws(HostFailure) {
     guard chain?.plugins.contains(where: { $0.type == "bridge" }) == true else { return }
     isNeeded.with { $0 = true }
     try repair()
@@ -25,8 +26,8 @@ final class BridgeFilter: Sendable {
 
   func repair() throws(HostFailure) {
     guard isNeeded.with({ $0 }) else { return }
-    for path in Self.switches where Files.exists(path) {
-      try trying(to: "write \(path)") { () throws(Errno) in try Files.switchOn(path) }
+    for path in Self.sysctlPaths where Files.exists(path) {
+      try trying(to: "write \(path)") { () throws(Errno) in try Files.enableSysctl(path) }
     }
   }
 }

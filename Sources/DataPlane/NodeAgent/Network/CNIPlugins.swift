@@ -7,27 +7,28 @@ struct CNIPlugins {
   let chain: CNIChain
   /// The pod; nil for STATUS and GC.
   var attachment: PodAttachment?
-  /// The pod's network namespace; nil where it is gone.
+  /// The pod's network namespace, or nil if it no longer exists.
   var namespace: String?
 
   private static let timeout = Duration.seconds(60)
   private static let statusTimeout = Duration.seconds(5)
 
-  /// Reads the node's chain; nil where it routes by itself. The folder is read for each pod,
-  /// because a network's add-on usually writes its file while the node runs.
+  /// Reads the node's CNI chain. Returns nil if the node uses the built-in network. The directory
+  /// is read for each pod, because a network add-on usually writes its file while the node is
+  /// running.
   static func configuredChain(
     _ settings: NetworkSettings, for pod: SandboxSpec? = nil
   ) throws(HostFailure) -> CNIChain? {
-    guard let folder = settings.cniConfigurationFolder else { return nil }
-    let names = try trying(to: "list the CNI configurations in \(folder)") { () throws(Errno) in
-      try Files.list(folder)
+    guard let directory = settings.cniConfigurationDirectory else { return nil }
+    let names = try trying(to: "list the CNI configurations in \(directory)") { () throws(Errno) in
+      try Files.list(directory)
     }
     guard let name = CNIChain.chosenFile(among: names) else {
       throw HostFailure(
-        "\(folder) has no .conflist, .conf or .json file; add a CNI network configuration to "
+        "\(directory) has no .conflist, .conf or .json file; add a CNI network configuration to "
           + "that directory")
     }
-    let path = folder + "/" + name
+    let path = directory + "/" + name
     let bytes = try trying(to: "read \(path)") { () throws(Errno) in try Files.read(path) }
     return try CNIChain(
       parsing: bytes, path: path, ports: pod?.ports ?? [],
@@ -47,19 +48,20 @@ struct CNIPlugins {
     }
     guard let result, !result.addresses.isEmpty else {
       throw HostFailure(
-        "the CNI plugins did not assign an IP address to the pod's interface \(PodLink.podEnd)")
+        "the CNI plugins did not assign an IP address to the pod's interface \(PodLink.defaultPodInterface)"
+      )
     }
     return result
   }
 
-  /// Calls DEL; `result` is nil where ADD never succeeded.
+  /// Calls DEL. `result` is nil if ADD never succeeded.
   func delete(_ result: NetworkResult?) throws(HostFailure) {
     for plugin in chain.plugins.reversed() {
       do {
         _ = try call(plugin, .delete, input: plugin.input(previous: result))
       } catch {
-        // A configuration that failed ADD mostly fails DEL too. Insisting on it would keep the pod
-        // from a mended configuration, and from being deleted.
+        // A configuration that failed ADD usually fails DEL too. Requiring success would prevent
+        // the pod from using a fixed configuration, and from being deleted.
         guard result == nil else { throw error }
       }
     }
@@ -108,13 +110,13 @@ struct CNIPlugins {
     var program = ProcessSpecification(try executable(of: plugin))
     program.environment =
       Machine.environment.filter { !$0.hasPrefix("CNI_") && !$0.hasPrefix("PATH=") }
-      + ["PATH=" + ProgramRun.searchPath]
+      + ["PATH=" + SubprocessRun.searchPath]
       + chain.environment(command, for: attachment, namespace: namespace)
-    let run = try ProgramRun(
-      program, input: input, patience: command == .status ? Self.statusTimeout : Self.timeout)
+    let run = try SubprocessRun(
+      program, input: input, timeout: command == .status ? Self.statusTimeout : Self.timeout)
     guard run.hasSucceeded else {
-      let complaint = CNIChain.complaint(in: run.output) ?? run.complaint
-      throw HostFailure("the CNI plugin \(plugin.type) failed on \(command.rawValue): \(complaint)")
+      let message = CNIChain.errorMessage(in: run.output) ?? run.errorSummary
+      throw HostFailure("the CNI plugin \(plugin.type) failed on \(command.rawValue): \(message)")
     }
     return run.output
   }

@@ -3,24 +3,25 @@ import Linux
 import Netlink
 import NodeAgentCore
 
-// Short forms of the requests that the pod network makes in several places.
+// Shorthands for kernel requests that the pod network uses in several places.
 
 extension NetlinkSocket {
-  /// Opens a socket for the links and routes of a pinned network namespace.
+  /// Opens a route netlink socket in the network namespace that is mounted at `namespace`.
   static func routes(in namespace: String) throws(Errno) -> NetlinkSocket {
     try Namespaces.within(network: namespace) { () throws(Errno) in try NetlinkSocket(.route) }
   }
 
-  /// Changes a link or route of the host. The error `done` says that it was so already.
-  static func change(_ request: NetlinkMessage, unless done: Errno) throws(Errno) {
+  /// Changes a link or route of the host. Ignores the error `expected`, which means that the change
+  /// is already in effect.
+  static func change(_ request: NetlinkMessage, ignoring expected: Errno) throws(Errno) {
     var kernel = try NetlinkSocket(.route)
-    try unless(done) { () throws(Errno) in try kernel.perform([request]) }
+    try ignoringErrno(expected) { () throws(Errno) in try kernel.perform([request]) }
   }
 }
 
 extension Files {
-  /// Sets a switch under /proc/sys.
-  static func switchOn(_ path: String) throws(Errno) { try open(path, .write).write("1") }
+  /// Sets a sysctl under /proc/sys to 1.
+  static func enableSysctl(_ path: String) throws(Errno) { try open(path, .write).write("1") }
 }
 
 /// Runs `body` with a lock on a directory, which applies to other threads and other processes.
@@ -28,7 +29,7 @@ func withDirectoryLock<Value>(
   _ path: String, exclusive: Bool = true, _ body: () throws(HostFailure) -> Value
 ) throws(HostFailure) -> Value {
   let lock = try trying(to: "open \(path)") { () throws(Errno) in
-    try Files.open(path, [.read, .folder])
+    try Files.open(path, [.read, .directory])
   }
   defer { extendLifetime(lock) }
   try trying(to: "lock \(path)") { () throws(Errno) in try lock.lock(exclusive: exclusive) }

@@ -4,37 +4,42 @@ import Netlink
 import NodeAgentCore
 import NodeNetworkCore
 
-/// The node's own pod network: it makes the host a router and gives each pod a link, and an
-/// address of each family.
+/// The built-in pod network. It configures the host as a router, and gives each pod a veth link and
+/// one address of each family.
 ///
-/// The host's routing table says which addresses are taken. A pod claims one by adding its route,
-/// which fails if any pod of any node has it, and the route ends with the pod's link. So no crash
-/// leaks an address or hands it out twice. The node's folder `network` holds only:
+/// The host's routing table records which addresses are allocated. A pod claims an address by
+/// adding its route, which fails if any pod of any node has it, and the route is removed with the
+/// pod's link. So a crash never leaks an address or allocates it twice. The node's `network`
+/// directory contains only:
 ///
 ///     keelson-node-…   a `NodeRouting` for each range that the node has used
-///     last-address     where the search for a free address goes on; `last-address-v6` for IPv6
+///     last-address     where the search for a free address resumes; `last-address-v6` for IPv6
 final class NodeRouter: Sendable {
-  /// There is one for each family.
+  /// One for each IP family.
   private let routings: [NodeRouting]
   /// With WireGuard and CNI plugins, the tables that drop unencrypted pod traffic.
   private let pluginRoutings: [NodeRouting]
   private let settings: NetworkSettings
-  private let folder: String
-  /// This process has prepared the host for these. Its lock also guards the folder's files.
+  private let directory: String
+  /// The routings for which this process has prepared the host. The lock also guards the
+  /// directory's files.
   private let prepared = Guarded<Set<NodeRouting>>([])
-  /// The connected pods by their links' names. Its lock keeps a repair apart from a removal.
+  /// The connected pods, by link name. The lock serializes repairs and removals.
   private let connected = Guarded<[String: (link: PodLink, addresses: [IPAddress])]>([:])
 
   private static let lastAddressName = "last-address"
 
-  init(_ settings: NetworkSettings, nodeFolder: String) {
-    routings = settings.families.map { NodeRouting(range: $0.podRange, nodeFolder: nodeFolder) }
-    let protectsPlugins = settings.overlay == .wireguard && settings.cniConfigurationFolder != nil
+  init(_ settings: NetworkSettings, nodeDirectory: String) {
+    routings = settings.families.map {
+      NodeRouting(range: $0.podRange, nodeDirectory: nodeDirectory)
+    }
+    let protectsPlugins =
+      settings.overlay == .wireguard && settings.cniConfigurationDirectory != nil
     pluginRoutings = (protectsPlugins ? settings.families : []).map {
-      NodeRouting(range: $0.podRange, nodeFolder: nodeFolder + "/cni")
+      NodeRouting(range: $0.podRange, nodeDirectory: nodeDirectory + "/cni")
     }
     self.settings = settings
-    folder = nodeFolder + "/network"
+    directory = nodeDirectory + "/network"
   }
 
   /// Creates the pod's link, which must not exist, and returns the pod's addresses.
@@ -50,7 +55,7 @@ final class NodeRouter: Sendable {
     try trying(to: "assign the IP addresses \(addresses) to the pod") { () throws(Errno) in
       try pair.configurePodEnd(addresses: addresses)
     }
-    try HostPorts(link: link).open(to: addresses, settings)
+    try PodHostPorts(link: link).open(to: addresses, settings)
     connected.with { $0[link.name] = (link, addresses) }
     return addresses
   }
@@ -73,7 +78,7 @@ final class NodeRouter: Sendable {
     try trying(to: "change the MTU of \(link.name)") { () throws(Errno) in
       try VethPair.setMTU(podMTU(), of: link, namespace: namespace)
     }
-    try HostPorts(link: link).open(to: addresses, settings)
+    try PodHostPorts(link: link).open(to: addresses, settings)
     connected.with { $0[link.name] = (link, addresses) }
   }
 
@@ -89,7 +94,7 @@ final class NodeRouter: Sendable {
     if prepared.with({ !$0.isDisjoint(with: pluginRoutings) }) { try protectPluginPods() }
     try connected.with { pods throws(HostFailure) in
       try restoreTables(for: pods.values.flatMap(\.addresses))
-      for pod in pods.values { try HostPorts(link: pod.link).open(to: pod.addresses, settings) }
+      for pod in pods.values { try PodHostPorts(link: pod.link).open(to: pod.addresses, settings) }
       let failures = pods.sorted { $0.key < $1.key }.flatMap { name, pod in
         pod.addresses.compactMap { Self.restoreRoute(to: $0, link: name) }
       }
@@ -120,23 +125,25 @@ final class NodeRouter: Sendable {
 
   func disconnect(_ link: PodLink) throws(HostFailure) {
     connected.with { $0[link.name] = nil }
-    // The ports go first, so that they never lead to an address that another pod may take.
-    try HostPorts(link: link).close()
+    // Close the ports first, so that they never forward to an address that another pod may get.
+    try PodHostPorts(link: link).close()
     try trying(to: "remove the veth pair \(link.name)") { () throws(Errno) in
-      try NetlinkSocket.change(NetworkLink.delete(named: link.name), unless: .noDevice)
+      try NetlinkSocket.change(NetworkLink.delete(named: link.name), ignoring: .noDevice)
     }
   }
 
-  /// Forwarding stays on, because others on the host may have come to rely on it.
+  /// Removes the node's tables and routes. IP forwarding stays on, because other software may rely
+  /// on it.
   func removeAll() throws(HostFailure) {
-    guard Files.exists(folder) else { return }
-    let names = try trying(to: "list \(folder)") { () throws(Errno) in try Files.list(folder) }
+    guard Files.exists(directory) else { return }
+    let names = try trying(to: "list \(directory)") { () throws(Errno) in try Files.list(directory)
+    }
     for name in names where !name.hasPrefix(Self.lastAddressName) {
-      let path = folder + "/" + name
+      let path = directory + "/" + name
       if let routing = try SmallFile.read(at: path, as: NodeRouting.init(decoding:)) {
         try NFTable(routing).remove()
         try trying(to: "remove the route to \(routing.range)") { () throws(Errno) in
-          try NetlinkSocket.change(routing.unreachable.deletion, unless: .noProcess)
+          try NetlinkSocket.change(routing.unreachable.deletion, ignoring: .noProcess)
         }
       }
       try SmallFile.remove(at: path)
@@ -146,10 +153,12 @@ final class NodeRouter: Sendable {
   private func prepareHost(for routing: NodeRouting) throws(HostFailure) {
     try prepared.with { prepared throws(HostFailure) in
       let table = NFTable(routing)
-      // Asked first: a kernel without nftables must fail before anything is left to remove.
+      // Check this first, so that a kernel without nftables fails before anything needs cleaning
+      // up.
       if try table.exists(), prepared.contains(routing) { return }
       let isForPlugins = pluginRoutings.contains(routing)
-      // The pods' routes would cut the host off from such a network. A plugin's bridge is one.
+      // The pod routes would make an overlapping host network unreachable. A CNI plugin's own
+      // bridge is expected to overlap.
       if !isForPlugins,
         let network = try hostNetworks(routing.range.family).first(where: routing.range.overlaps)
       {
@@ -158,11 +167,13 @@ final class NodeRouter: Sendable {
             + "another range with 'keelson up --cluster-cidr' or, if you start the node agent "
             + "manually, with 'keelson agent --pod-cidr'")
       }
-      try trying(to: "create \(folder)") { () throws(Errno) in try Files.makeFolders(folder) }
-      try SmallFile.write(routing.encoded, at: folder + "/" + routing.table)
+      try trying(to: "create \(directory)") { () throws(Errno) in
+        try Files.makeDirectories(directory)
+      }
+      try SmallFile.write(routing.encoded, at: directory + "/" + routing.table)
       try trying(to: "set up routing for \(routing.range) on this host") { () throws(Errno) in
-        try NetlinkSocket.change(routing.unreachable.addition, unless: .exists)
-        try IPStack.forward(routing.range.family)
+        try NetlinkSocket.change(routing.unreachable.addition, ignoring: .exists)
+        try IPStack.enableForwarding(routing.range.family)
       }
       try table.load(
         isForPlugins ? routing.pluginEncryptionRules(settings) : routing.rules(settings))
@@ -177,12 +188,12 @@ final class NodeRouter: Sendable {
     }
   }
 
-  /// A pod's packets must fit both the way out and the way to other nodes. Larger ones would depend
-  /// on ICMP, which many networks drop.
+  /// Returns an MTU that fits both the default route and the path to other nodes. Larger packets
+  /// would depend on ICMP, which many networks drop.
   private func podMTU() throws(Errno) -> UInt32 {
     if let mtu = settings.podMTU { return mtu }
     var kernel = try NetlinkSocket(.route)
-    let outward = try kernel.outwardMTU()
+    let outward = try kernel.defaultRouteMTU()
     guard let address = settings.nodeAddress else { return outward }
     return min(outward, settings.overlay.mtu(over: try kernel.mtu(at: .v4(address))))
   }
@@ -192,7 +203,7 @@ final class NodeRouter: Sendable {
     // The address of a pod whose route was deleted is not free.
     let used = connected.with { Set($0.values.flatMap(\.addresses)) }
     return try prepared.with { _ throws(HostFailure) in
-      let lastPath = folder + "/" + Self.lastAddressName + (range.family == .v4 ? "" : "-v6")
+      let lastPath = directory + "/" + Self.lastAddressName + (range.family == .v4 ? "" : "-v6")
       let last = try SmallFile.read(at: lastPath).flatMap { IPAddress($0.text) }
       let address = try trying(to: "add a route to the pod") { () throws(Errno) in
         try pair.routeFirstFree(
@@ -215,7 +226,7 @@ extension NFTable {
 }
 
 extension NodeRouting {
-  /// Without this route, packets for a pod that is gone would leave by the default gateway.
+  /// Without this route, packets for a deleted pod would be sent to the default gateway.
   fileprivate var unreachable: NetworkRoute {
     var route = NetworkRoute(to: range)
     route.kind = .unreachable

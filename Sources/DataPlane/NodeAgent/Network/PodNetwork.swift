@@ -2,54 +2,54 @@ import Base
 import Linux
 public import NodeAgentCore
 
-/// Joins the pods of one node to the network, by the node's own routes or by CNI plugins.
+/// Connects the pods of one node to the network, with the built-in routing or with CNI plugins.
 ///
-/// Two files in the pod's sandbox make that safe against a crash at any moment. `attachment` is
-/// written before the host is changed, and `result` when all is done. An attachment without a
-/// result, or of an earlier sandbox, is undone and made again.
+/// Two files in the pod's sandbox directory make this crash-safe. `attachment` is written before
+/// the host is changed, and `result` afterwards. An attachment that has no result, or belongs to an
+/// earlier sandbox, is undone and recreated.
 ///
-/// All calls block. They may run for several pods at once, but only one for each pod.
+/// All calls block. Calls for different pods may run concurrently, but calls for one pod must not.
 public final class PodNetwork: Sendable {
   let settings: NetworkSettings
-  let nodeDirectory: String
+  let nodePath: String
   private let router: NodeRouter
   private let resolvers: ResolverLinks
   let bridgeFilter = BridgeFilter()
 
-  public init(_ settings: NetworkSettings, nodeFolder: String) {
+  public init(_ settings: NetworkSettings, nodeDirectory: String) {
     self.settings = settings
-    nodeDirectory = nodeFolder
-    router = NodeRouter(settings, nodeFolder: nodeFolder)
-    resolvers = ResolverLinks(nodeFolder: nodeFolder)
+    nodePath = nodeDirectory
+    router = NodeRouter(settings, nodeDirectory: nodeDirectory)
+    resolvers = ResolverLinks(nodeDirectory: nodeDirectory)
   }
 
-  /// Connects the pod and completes its sandbox. It answers the pod's addresses, which stay the
-  /// same as long as the sandbox stands; a pod on the host's network has none.
+  /// Connects the pod and completes its sandbox. Returns the pod's addresses, which do not change
+  /// while the sandbox exists. A host-network pod has none.
   func attach(
     _ pod: PodDirectory, _ spec: SandboxSpec, in sandbox: Sandbox
   ) throws(HostFailure) -> [String] {
-    let folder = PodSandbox(pod)
-    // A pod that runs already is not judged by settings that came later.
-    if !folder.isCompleted, let refusal = settings.refusal(of: spec) {
-      throw HostFailure(refusal.message)
+    let podSandbox = PodSandbox(pod)
+    // A pod that is already running is not validated against newer settings.
+    if !podSandbox.isCompleted, let failure = settings.admissionFailure(of: spec) {
+      throw HostFailure(failure.message)
     }
     var addresses: [String] = []
     if let namespace = sandbox.network {
-      if let known = try resume(folder, sandboxID: sandbox.id, namespace: namespace) {
-        addresses = known
+      if let existing = try resume(podSandbox, sandboxID: sandbox.id, namespace: namespace) {
+        addresses = existing
       } else {
         addresses = try connect(pod, spec, sandboxID: sandbox.id, namespace: namespace)
       }
-      if !spec.privateAddresses.isEmpty, !folder.isCompleted {
+      if !spec.privateAddresses.isEmpty, !podSandbox.isCompleted {
         let used = (addresses + settings.clusterDNS).compactMap { IPAddress($0) }
         try PrivateSubnets(pod: pod).connect(spec, in: namespace, clusterAddresses: used)
       }
     }
-    try folder.complete(sandbox, spec, addresses: addresses, settings: settings)
+    try podSandbox.complete(sandbox, spec, addresses: addresses, settings: settings)
     return addresses
   }
 
-  /// Returns the network namespace of a connected pod. It is nil after a reboot.
+  /// Returns the network namespace of a connected pod, or nil after a reboot.
   static func namespace(of pod: PodDirectory) throws(HostFailure) -> String? {
     let sandbox = PodSandbox(pod)
     guard let attachment = try sandbox.attachment() else { return nil }
@@ -58,12 +58,12 @@ public final class PodNetwork: Sendable {
 
   /// Whether the pod was connected in a sandbox that certainly no longer exists.
   static func hasLostSandbox(_ pod: PodDirectory) -> Bool {
-    guard let boot = try? Machine.bootName(), let attachment = try? PodSandbox(pod).attachment()
+    guard let boot = try? Machine.bootID(), let attachment = try? PodSandbox(pod).attachment()
     else { return false }
     return !attachment.sandboxID.hasSuffix(boot.filter(\.isHexDigit))
   }
 
-  /// Returns the addresses of a pod that is connected. A damaged record counts as none.
+  /// Returns the addresses of a connected pod, or none if its result file is corrupt.
   static func addresses(of pod: PodDirectory) -> [String] {
     do {
       let path = PodSandbox(pod).resultPath
@@ -74,7 +74,7 @@ public final class PodNetwork: Sendable {
   }
 
   /// Returns a warning if a connected pod has bandwidth annotations that are not enforced.
-  static func bandwidthWarning(for pod: PodDirectory, _ spec: SandboxSpec) -> PodNotice? {
+  static func bandwidthWarning(for pod: PodDirectory, _ spec: SandboxSpec) -> PodEventRecord? {
     guard !spec.bandwidth.isEmpty else { return nil }
     do {
       return spec.bandwidthWarning(chain: try PodSandbox(pod).attachment()?.chain)
@@ -84,53 +84,55 @@ public final class PodNetwork: Sendable {
   }
 
   /// Returns the warnings that the node's DNS server has reported since the last call.
-  func takeDNSWarnings() -> [PodNotice] {
-    DNSBudgetReports(in: nodeDirectory + "/dns").take(resolvers: resolvers)
+  func drainDNSWarnings() -> [PodEventRecord] {
+    DNSBudgetReports(in: nodePath + "/dns").drain(resolvers: resolvers)
   }
 
-  /// Undoes whatever was done for the pod, by its records alone.
+  /// Disconnects the pod, using only its state files.
   public func detach(_ pod: PodDirectory) throws(HostFailure) {
-    let folder = PodSandbox(pod)
-    let result = try SmallFile.read(at: folder.resultPath, as: NetworkResult.init(decoding:))
+    let podSandbox = PodSandbox(pod)
+    let result = try SmallFile.read(at: podSandbox.resultPath, as: NetworkResult.init(decoding:))
     try resolvers.remove(addresses: result?.addresses ?? [])
-    // From here on `attach` must not take the pod for connected, but a repeated DEL still wants the
-    // result.
-    try trying(to: "rename \(folder.resultPath)") { () throws(Errno) in
-      guard Files.exists(folder.resultPath) else { return }
-      try Files.rename(folder.resultPath, to: folder.formerResultPath)
+    // After the rename, `attach` no longer treats the pod as connected, but a repeated DEL can
+    // still read the result.
+    try trying(to: "rename \(podSandbox.resultPath)") { () throws(Errno) in
+      guard Files.exists(podSandbox.resultPath) else { return }
+      try Files.rename(podSandbox.resultPath, to: podSandbox.previousResultPath)
     }
-    if let attachment = try folder.attachment() { try undo(attachment, in: folder) }
-    try SmallFile.remove(at: folder.formerResultPath)
-    try SmallFile.remove(at: folder.attachmentPath)
+    if let attachment = try podSandbox.attachment() { try undo(attachment, in: podSandbox) }
+    try SmallFile.remove(at: podSandbox.previousResultPath)
+    try SmallFile.remove(at: podSandbox.attachmentPath)
   }
 
-  /// Puts back the tables that somebody has removed. It may run beside any other call.
+  /// Restores tables and routes that other software has removed. It may run concurrently with any
+  /// other call.
   func repair() throws(HostFailure) {
     try bridgeFilter.repair()
     try router.repair()
   }
 
-  /// Removes the node's own tables and routes, by its records alone.
+  /// Removes the node's tables and routes, using only its state files.
   public func removeAll() throws(HostFailure) { try router.removeAll() }
 
-  private func undo(_ attachment: PodAttachment, in folder: PodSandbox) throws(HostFailure) {
+  private func undo(_ attachment: PodAttachment, in podSandbox: PodSandbox) throws(HostFailure) {
     guard let chain = attachment.chain else { return try router.disconnect(PodLink(attachment)) }
-    let namespace = try folder.network(ofSandbox: attachment.sandboxID)
-    let result = try SmallFile.read(at: folder.formerResultPath, as: NetworkResult.init(decoding:))
+    let namespace = try podSandbox.network(ofSandbox: attachment.sandboxID)
+    let result = try SmallFile.read(
+      at: podSandbox.previousResultPath, as: NetworkResult.init(decoding:))
     // DEL must not overlap with the pod's CHECK or with GC.
-    try withDirectoryLock(folder.path) { () throws(HostFailure) in
+    try withDirectoryLock(podSandbox.path) { () throws(HostFailure) in
       try withDirectoryLock(lockDirectory, exclusive: false) { () throws(HostFailure) in
         try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).delete(result)
       }
     }
   }
 
-  /// Finds the addresses of a pod that is connected already, and restores rules that it has lost.
-  private func resume(_ folder: PodSandbox, sandboxID: String, namespace: String)
+  /// Returns the addresses of an already connected pod, and restores any missing rules.
+  private func resume(_ podSandbox: PodSandbox, sandboxID: String, namespace: String)
     throws(HostFailure) -> [String]?
   {
-    guard let attachment = try folder.attachment(), attachment.sandboxID == sandboxID,
-      let result = try SmallFile.read(at: folder.resultPath, as: NetworkResult.init(decoding:))
+    guard let attachment = try podSandbox.attachment(), attachment.sandboxID == sandboxID,
+      let result = try SmallFile.read(at: podSandbox.resultPath, as: NetworkResult.init(decoding:))
     else { return nil }
     if attachment.chain == nil {
       try router.adopt(
@@ -139,13 +141,13 @@ public final class PodNetwork: Sendable {
     } else {
       try router.protectPluginPods()
     }
-    try bridgeFilter.note(attachment.chain)
-    // Earlier releases made links that the DNS server cannot follow.
+    try bridgeFilter.enableIfNeeded(attachment.chain)
+    // Earlier releases created links that the DNS server cannot follow.
     if let address = result.addresses.first.flatMap({ IPAddress($0) }),
       resolvers.pod(at: address) != attachment.pod
     {
-      // The pod runs without them too, as it must on a full disk.
-      try? resolvers.add(folder, of: attachment.pod, addresses: result.addresses)
+      // The links are optional, because the pod must keep running on a full disk.
+      try? resolvers.add(podSandbox, of: attachment.pod, addresses: result.addresses)
     }
     return result.addresses
   }
@@ -153,31 +155,31 @@ public final class PodNetwork: Sendable {
   private func connect(
     _ pod: PodDirectory, _ spec: SandboxSpec, sandboxID: String, namespace: String
   ) throws(HostFailure) -> [String] {
-    let folder = PodSandbox(pod)
-    let isDamaged = try folder.attachment() == nil && Files.exists(folder.attachmentPath)
+    let podSandbox = PodSandbox(pod)
+    let isCorrupt = try podSandbox.attachment() == nil && Files.exists(podSandbox.attachmentPath)
     try detach(pod)
     let chain = try CNIPlugins.configuredChain(settings, for: spec)
     let attachment = PodAttachment(spec, sandboxID: sandboxID, chain: chain)
-    // `detach` could not tell which link the pod has.
-    if isDamaged { try undo(attachment, in: folder) }
+    // With a corrupt attachment file, `detach` could not determine the pod's link.
+    if isCorrupt { try undo(attachment, in: podSandbox) }
     let result: NetworkResult
     if let chain {
       try router.protectPluginPods()
-      // Plugins keep their addresses on disk, so their DEL is owed even after a loss of power.
-      try trying(to: "write \(folder.attachmentPath)") { () throws(Errno) in
-        try Files.replace(folder.attachmentPath, with: attachment.encoded)
-        try Files.syncFolder(pod.path)
+      // Plugins store their addresses on disk, so DEL must be called even after a power failure.
+      try trying(to: "write \(podSandbox.attachmentPath)") { () throws(Errno) in
+        try Files.replace(podSandbox.attachmentPath, with: attachment.encoded)
+        try Files.syncDirectory(pod.path)
       }
       result = try withDirectoryLock(lockDirectory, exclusive: false) { () throws(HostFailure) in
         try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).add()
       }
-      try bridgeFilter.note(chain)
+      try bridgeFilter.enableIfNeeded(chain)
     } else {
-      try SmallFile.write(attachment.encoded, at: folder.attachmentPath)
+      try SmallFile.write(attachment.encoded, at: podSandbox.attachmentPath)
       result = NetworkResult(addresses: try router.connect(PodLink(attachment), to: namespace))
     }
-    try SmallFile.write(result.encoded, at: folder.resultPath)
-    try resolvers.add(folder, of: spec.pod, addresses: result.addresses)
+    try SmallFile.write(result.encoded, at: podSandbox.resultPath)
+    try resolvers.add(podSandbox, of: spec.pod, addresses: result.addresses)
     return result.addresses
   }
 }
@@ -185,7 +187,7 @@ public final class PodNetwork: Sendable {
 extension PodSandbox {
   var attachmentPath: String { path + "/attachment" }
   var resultPath: String { path + "/result" }
-  fileprivate var formerResultPath: String { path + "/result.former" }
+  fileprivate var previousResultPath: String { path + "/result.former" }
 
   func attachment() throws(HostFailure) -> PodAttachment? {
     try SmallFile.read(at: attachmentPath, as: PodAttachment.init(decoding:))

@@ -3,13 +3,13 @@ import Linux
 import Netlink
 import NodeAgentCore
 
-/// A `PodLink` as it is set up in the kernel.
+/// Configures a `PodLink` in the kernel.
 struct VethPair {
   private let hostIndex: UInt32
   private let namespace: String
   private let podInterface: String
 
-  /// Makes the pair and brings the host's end up.
+  /// Creates the veth pair and brings up the host's end.
   init(_ link: PodLink, families: [IPFamily], mtu: UInt32, namespace: String) throws(Errno) {
     var kernel = try NetlinkSocket(.route)
     let peerNamespace = try Files.open(namespace, .read)
@@ -21,10 +21,10 @@ struct VethPair {
     try peerNamespace.close()
     self.namespace = namespace
     podInterface = link.podInterface
-    hostIndex = try kernel.answer(to: NetworkLink.find(named: link.name), NetworkLink.init).index
+    hostIndex = try kernel.reply(to: NetworkLink.find(named: link.name), NetworkLink.init).index
     try IPStack.setIPv6(families.contains(.v6), onLink: link.name)
     if link.servesLoopback {
-      try Files.switchOn("/proc/sys/net/ipv4/conf/\(link.name)/route_localnet")
+      try Files.enableSysctl("/proc/sys/net/ipv4/conf/\(link.name)/route_localnet")
     }
     let gateways = families.map { [hostIndex] in
       NetworkLink.addAddress(
@@ -33,7 +33,8 @@ struct VethPair {
     try kernel.perform(gateways + [NetworkLink.setUp(index: hostIndex)])
   }
 
-  /// Routes to the pod the first of the addresses that has no route yet; nil where all have one.
+  /// Adds a route to the pod for the first address that has no route yet. Returns nil if all are in
+  /// use.
   func routeFirstFree(of addresses: some Sequence<IPAddress>) throws(Errno) -> IPAddress? {
     var kernel = try NetlinkSocket(.route)
     for address in addresses {
@@ -59,7 +60,7 @@ struct VethPair {
       index: link.index)
     let route = NetworkRoute(to: IPRange(only: address), linkIndex: link.index)
     for request in [NetworkLink.setUp(index: link.index), gateway, route.addition] {
-      try NetlinkSocket.change(request, unless: .exists)
+      try NetlinkSocket.change(request, ignoring: .exists)
     }
     return kernel.route(to: address)?.linkIndex == link.index
   }
@@ -67,12 +68,12 @@ struct VethPair {
   /// Changes the MTU of both ends, if the host's end has another one.
   static func setMTU(_ mtu: UInt32, of link: PodLink, namespace: String) throws(Errno) {
     var host = try NetlinkSocket(.route)
-    guard let outer = try host.link(named: link.name), outer.mtu != mtu else { return }
+    guard let hostSide = try host.link(named: link.name), hostSide.mtu != mtu else { return }
     var pod = try NetlinkSocket.routes(in: namespace)
-    if let inner = try pod.link(named: link.podInterface) {
-      try pod.perform([NetworkLink.setMTU(mtu, index: inner.index)])
+    if let podSide = try pod.link(named: link.podInterface) {
+      try pod.perform([NetworkLink.setMTU(mtu, index: podSide.index)])
     }
-    try host.perform([NetworkLink.setMTU(mtu, index: outer.index)])
+    try host.perform([NetworkLink.setMTU(mtu, index: hostSide.index)])
   }
 
   func configurePodEnd(addresses: [IPAddress]) throws(Errno) {
@@ -82,7 +83,7 @@ struct VethPair {
       }
     }
     var kernel = try NetlinkSocket.routes(in: namespace)
-    let index = try kernel.answer(to: NetworkLink.find(named: podInterface), NetworkLink.init)
+    let index = try kernel.reply(to: NetworkLink.find(named: podInterface), NetworkLink.init)
       .index
     let requests = addresses.flatMap { address in
       let (family, gateway) = (address.family, PodLink.gateway(address.family))

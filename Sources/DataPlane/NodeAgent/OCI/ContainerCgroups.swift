@@ -6,44 +6,45 @@ import NodeAgentCore
 ///
 ///     /keelson/pod-<uid>-<checksum of its directory>/container-<name>-<container ID>
 ///
-/// The names are derived from the pod's directory, so the cgroups are found again after a crash.
-/// Tracing agents read the container ID from the path. Earlier releases did not append it.
-/// Pods of all qualities of service are siblings, weighed by their requests.
+/// The names are derived from the pod's directory, so the cgroups can be found after a crash.
+/// Tracing agents read the container ID from the path; earlier releases did not append it. Pods of
+/// all QoS classes are siblings, weighted by their requests.
 struct ContainerCgroups: Sendable {
-  private let home: CgroupHome
+  private let parent: ParentCgroup
   private let name: String
-  private let folder: PodDirectory
+  private let directory: PodDirectory
 
-  init(_ folder: PodDirectory) throws(HostFailure) {
-    self.init(folder, in: try trying(to: "find the cgroup hierarchy", CgroupHome.discover))
+  init(_ directory: PodDirectory) throws(HostFailure) {
+    self.init(directory, in: try trying(to: "find the cgroup hierarchy", ParentCgroup.discover))
   }
 
-  init(_ folder: PodDirectory, in home: CgroupHome) {
-    self.home = home
-    self.folder = folder
-    name = "pod-" + folder.hostWideName
+  init(_ directory: PodDirectory, in parent: ParentCgroup) {
+    self.parent = parent
+    self.directory = directory
+    name = "pod-" + directory.hostWideName
   }
 
-  var pod: Cgroup { home.group(name) }
+  var pod: Cgroup { parent.group(name) }
 
-  func group(container: String) -> Cgroup { home.group(name(of: container)) }
+  func group(container: String) -> Cgroup { parent.group(name(of: container)) }
 
-  /// The container's group from the root of a hierarchy, as config.json names it.
-  func path(container: String) -> String { "\(CgroupHome.path)/\(name(of: container))" }
+  /// Returns the container's cgroup path, as used in config.json.
+  func path(container: String) -> String { "\(ParentCgroup.path)/\(name(of: container))" }
 
-  /// Makes the pod's group. While containers run in it, its limits are raised and never lowered:
-  /// that is left to `resize`, which lowers theirs first.
+  /// Creates the pod's cgroup. While containers run in it, its limits are only raised. `resize`
+  /// lowers them, after lowering those of the containers.
   func ensure(_ resources: PodResources) throws(HostFailure) {
     if let bytes = resources.total.limits.memoryBytes, bytes < 1 << 20 {
-      // Nothing starts in less, and the kernel's error would not hint at the usual slip.
+      // Nothing can start with less, and the kernel's error would not point to the usual cause, a
+      // missing unit.
       throw HostFailure(
         "resources.limits.memory is too low (\(bytes) bytes): specify a unit, for example 128Mi")
     }
     let pod = pod
-    let (missing, isInUse) = try trying(to: "create the cgroup \(CgroupHome.path)/\(name)") {
-      () throws(Errno) in (try home.make(name), try pod.hasGroupsBelow())
+    let (missing, isInUse) = try trying(to: "create the cgroup \(ParentCgroup.path)/\(name)") {
+      () throws(Errno) in (try parent.createChild(name), try pod.hasChildGroups())
     }
-    if let shortcoming = missing.compactMap(\.shortcoming).first { throw HostFailure(shortcoming) }
+    if let message = missing.compactMap(\.enforcementError).first { throw HostFailure(message) }
     let values = CgroupValues(resources.total)
     try pod.set(isInUse ? values.widened(to: pod.values) : values)
   }
@@ -58,11 +59,11 @@ struct ContainerCgroups: Sendable {
 
   /// Sets a container's limits for huge pages, in bytes by page size, before it is created.
   func limitHugePages(of container: String, to limits: [Int64: Int64]) throws(HostFailure) {
-    try HugePagePools.limit(group: path(container: container), to: limits, in: home.hierarchy)
+    try HugePagePools.limit(group: path(container: container), to: limits, in: parent.hierarchy)
   }
 
-  /// Changes the pod's group and those of its running containers, so that at no moment a container
-  /// is allowed more than its pod.
+  /// Updates the cgroups of the pod and its running containers, so that a container's limit never
+  /// exceeds its pod's.
   func resize(
     pod resources: PodResources, containers: [String: ContainerResources]
   ) throws(HostFailure) {
@@ -73,12 +74,12 @@ struct ContainerCgroups: Sendable {
     try pod.set(CgroupValues(resources.total))
   }
 
-  /// To be asked before the container's group is removed.
+  /// Call this before the container's cgroup is removed.
   func wasOutOfMemory(container: String) -> Bool {
     group(container: container).outOfMemoryKills > 0
   }
 
-  /// Kills what is left of a container, and removes its group.
+  /// Kills the remaining processes of a container, and removes its cgroup.
   func remove(container: String) throws(HostFailure) {
     try trying(
       to: "remove the cgroup \(path(container: container))",
@@ -86,13 +87,13 @@ struct ContainerCgroups: Sendable {
   }
 
   func removeAll() throws(HostFailure) {
-    try trying(to: "remove the cgroup \(CgroupHome.path)/\(name)", pod.remove)
-    home.removeIfEmpty()
+    try trying(to: "remove the cgroup \(ParentCgroup.path)/\(name)", pod.remove)
+    parent.removeIfEmpty()
   }
 
-  /// Without a prefix, a container named `tasks` would meet the kernel's file of that name.
+  /// Without a prefix, a container named `tasks` would collide with the kernel's file of that name.
   private func name(of container: String) -> String {
-    let id = AttemptDirectory(pod: folder, container: container).runtime?.id
+    let id = AttemptDirectory(pod: directory, container: container).runtime?.id
     return "\(name)/container-\(container)" + (id.map { "-" + $0 } ?? "")
   }
 }

@@ -2,25 +2,26 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// A container's root file system: an overlay of its image's layers, below a folder that takes what
-/// the container writes. The image is a stranger's, so no path in it is followed out of it.
+/// A container's root file system: an overlay of the image's layers with a writable upper
+/// directory. The image is untrusted, so paths in it are never resolved outside of it.
 struct ContainerRoot {
-  /// Where the overlay is mounted.
+  /// The mount point of the overlay.
   let path: String
-  /// The folder for `upper`, `work` and what else the overlay needs.
+  /// The directory for `upper`, `work` and the other files of the overlay.
   let bundle: String
 
-  /// The options of a mount, which name each layer, must fit into one page.
+  /// The mount options, which list every layer, must fit in one memory page.
   static let layersMax = 200
   private static let textBytesMax: UInt64 = 4 << 20
   private static let volumesMax = 256
   private static let copyTimeout = Duration.seconds(600)
 
-  /// Mounts the layers, of which the lowest is first. `kept` is a directory from `KeptLayers`.
-  func mount(layers: [String], users: Sandbox.UserNamespace?, kept: String? = nil)
+  /// Mounts the layers, given from bottom to top. `persistentLayer` is a directory from
+  /// `PersistentLayers`.
+  func mount(layers: [String], users: Sandbox.UserNamespace?, persistentLayer: String? = nil)
     throws(HostFailure)
   {
-    // The kernel refuses a folder that is named twice, and the higher one hides the lower anyway.
+    // The kernel rejects duplicate directories, and the higher one hides the lower one anyway.
     var seen: Set<String> = []
     var lower = layers.reversed().filter { seen.insert($0).inserted }
     // The image store can add one layer of directory metadata to the layers of an image.
@@ -32,35 +33,37 @@ struct ContainerRoot {
     if let users {
       lower = try trying(to: "apply hostUsers: false, which requires idmapped mounts (Linux 5.19)")
       {
-        () throws(Errno) in try shift(lower, into: users)
+        () throws(Errno) in try idMap(lower, into: users)
       }
     }
     try trying(to: "mount overlayfs in \(bundle) (this directory must not be on overlayfs)") {
       () throws(Errno) in
-      let (upper, work) = ((kept ?? bundle) + "/upper", (kept ?? bundle) + "/work")
-      for folder in [path, upper, work] { try Files.makeFolders(folder) }
+      let (upper, work) = (
+        (persistentLayer ?? bundle) + "/upper", (persistentLayer ?? bundle) + "/work"
+      )
+      for directory in [path, upper, work] { try Files.makeDirectories(directory) }
       try Files.setMode(upper, 0o755)
       try Files.setOwner(upper, user: users?.firstHostID, group: users?.firstHostID)
-      // An image without layers stands on the empty mount point.
+      // An image without layers uses the empty mount point as its lower directory.
       try Self.withShortNames(for: [upper, work] + (lower.isEmpty ? [path] : lower)) {
         names throws(Errno) in
         // Without `volatile`, unmounting syncs the whole disk. With it, fsync does nothing.
-        let durability = kept == nil ? "volatile," : ""
+        let durability = persistentLayer == nil ? "volatile," : ""
         let options = "upperdir=\(names[0]),workdir=\(names[1]),index=off,\(durability)lowerdir="
         try Mounts.mount(
           "overlay", at: path, type: "overlay",
           options: options + Array(names[2...]).joined(separator: ":"))
       }
-      // The overlay holds copies of the shifted mounts.
+      // The overlay keeps its own references to the idmapped mounts.
       try Mounts.removeTree(bundle + "/layers")
     }
   }
 
-  /// The text of one of the image's files; empty where it has none.
+  /// Returns the contents of a file in the image, or an empty string if it does not exist.
   func text(of file: String) throws(HostFailure) -> String {
     let text: String? = try trying(to: "read the image's \(file)") { () throws(Errno) in
       guard let found = try locate(file) else { return "" }
-      // Opening a fifo would block, and opening a device would reach the host's.
+      // Opening a FIFO would block, and opening a device file would access the host's device.
       let status = try found.status()
       guard status.kind == .file, status.size <= Self.textBytesMax else { return nil }
       return try Files.read(found.procPath).text
@@ -74,7 +77,7 @@ struct ContainerRoot {
 
   /// Creates a directory on the node's disk for each `VOLUME` of the image. As under containerd, it
   /// starts as a copy of the image's directory.
-  func makeVolumes(_ targets: [String], users: Sandbox.UserNamespace?) throws(HostFailure)
+  func createVolumes(_ targets: [String], users: Sandbox.UserNamespace?) throws(HostFailure)
     -> [BindMount]
   {
     guard targets.count <= Self.volumesMax else {
@@ -89,11 +92,11 @@ struct ContainerRoot {
         if let found = try locate(target) {
           original = try Files.linkTarget(found.procPath)
           let status = try found.status()
-          guard status.kind == .folder, original != path else { return false }
+          guard status.kind == .directory, original != path else { return false }
           // A name that is not UTF-8 is changed by decoding, and could then name a symbolic link.
           guard try Files.status(original ?? path) == status else { throw .invalid }
         }
-        try Files.makeFolders(source)
+        try Files.makeDirectories(source)
         try Files.setMode(source, 0o755)
         try Files.setOwner(source, user: users?.firstHostID, group: users?.firstHostID)
         return true
@@ -107,50 +110,51 @@ struct ContainerRoot {
 
   /// Copies a directory with its owners, modes and attributes, without following symbolic links.
   private static func copy(_ source: String, to target: String) throws(HostFailure) {
-    guard let program = Process.find("cp", path: ProgramRun.searchPath) else {
+    guard let program = Process.find("cp", path: SubprocessRun.searchPath) else {
       throw HostFailure(
         "the cp program is not installed on the node: install the coreutils package")
     }
-    let run = try ProgramRun(
+    let run = try SubprocessRun(
       ProcessSpecification(program, ["-a", source + "/.", target]), input: Bytes(),
-      patience: copyTimeout)
+      timeout: copyTimeout)
     guard run.hasSucceeded else {
       throw HostFailure(
-        "cannot copy the image's files into a volume (Dockerfile VOLUME): \(run.complaint)")
+        "cannot copy the image's files into a volume (Dockerfile VOLUME): \(run.errorSummary)")
     }
   }
 
   private func locate(_ file: String) throws(Errno) -> FileDescriptor? {
     do throws(Errno) {
-      return try Files.locate(file, in: Files.open(path, [.read, .folder]), .asRoot)
+      return try Files.locate(file, in: Files.open(path, [.read, .directory]), .asRoot)
     } catch {
-      guard error == .notFound || error == .notFolder else { throw error }
+      guard error == .notFound || error == .notDirectory else { throw error }
       return nil
     }
   }
 
-  /// An overlay cannot be shifted as a whole, but it can stand on shifted layers.
-  private func shift(_ layers: [String], into users: Sandbox.UserNamespace) throws(Errno)
+  /// Creates idmapped mounts of the layers. An overlay cannot be idmapped itself, but its layers
+  /// can.
+  private func idMap(_ layers: [String], into users: Sandbox.UserNamespace) throws(Errno)
     -> [String]
   {
     let namespace = try Files.open(users.path, .read)
-    var shifted: [String] = []
+    var mapped: [String] = []
     for layer in layers {
-      let target = "\(bundle)/layers/\(shifted.count)"
-      try Files.makeFolders(target)
-      try Mounts.bind(layer, at: target, shiftedInto: namespace, isReadOnly: true)
-      shifted.append(target)
+      let target = "\(bundle)/layers/\(mapped.count)"
+      try Files.makeDirectories(target)
+      try Mounts.bind(layer, at: target, idMappedTo: namespace, isReadOnly: true)
+      mapped.append(target)
     }
-    return shifted
+    return mapped
   }
 
-  /// Names folders by open descriptors: such names are short, and hold no comma or colon.
+  /// Refers to directories by file descriptor paths, which are short and contain no comma or colon.
   private static func withShortNames(
-    for folders: [String], after names: [String] = [], _ body: ([String]) throws(Errno) -> Void
+    for directories: [String], after names: [String] = [], _ body: ([String]) throws(Errno) -> Void
   ) throws(Errno) {
-    guard names.count < folders.count else { return try body(names) }
-    let next = try Files.open(folders[names.count], [.read, .folder])
-    try withShortNames(for: folders, after: names + [next.procPath], body)
+    guard names.count < directories.count else { return try body(names) }
+    let next = try Files.open(directories[names.count], [.read, .directory])
+    try withShortNames(for: directories, after: names + [next.procPath], body)
     try next.close()
   }
 }

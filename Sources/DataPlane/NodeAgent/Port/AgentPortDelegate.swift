@@ -7,14 +7,15 @@ import Linux
 import Objects
 import Transport
 
-/// The port of a real or a hollow agent, which takes plain requests and no gRPC.
+/// The HTTP delegate for the port of a real or hollow agent. It accepts plain HTTP requests and
+/// rejects gRPC calls.
 protocol AgentPortDelegate: HTTPServerDelegate {}
 
 extension AgentPortDelegate {
   func callOpened(
     _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer
   ) -> CallAdmission {
-    .refuse(GRPCStatus(.unimplemented, "this port serves only logs, streams and metrics"))
+    .reject(GRPCStatus(.unimplemented, "this port serves only logs, streams and metrics"))
   }
 
   func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}

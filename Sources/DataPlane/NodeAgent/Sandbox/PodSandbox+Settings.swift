@@ -3,21 +3,21 @@ import DNS
 import Linux
 import NodeAgentCore
 
-/// The parts of a sandbox that wait for its network: its addresses, and its device's sysctls.
+/// The sandbox setup that depends on the network: sysctls, `hosts` and `resolv.conf`.
 extension PodSandbox {
   private static let hostResolverPath = "/etc/resolv.conf"
-  /// systemd-resolved lists here the servers that its stub on 127.0.0.53 asks.
+  /// The file in which systemd-resolved lists the upstream servers of its stub on 127.0.0.53.
   private static let upstreamResolverPath = "/run/systemd/resolve/resolv.conf"
 
   var isCompleted: Bool { Files.exists(completedPath) }
 
-  /// Writes the sysctls, resolv.conf and hosts, once for each sandbox. A later call leaves alone
-  /// what the pod itself has changed since.
+  /// Writes the sysctls, resolv.conf and hosts once for each sandbox. Later calls do nothing, which
+  /// preserves the pod's own changes.
   func complete(
     _ sandbox: Sandbox, _ spec: SandboxSpec, addresses: [String], settings: NetworkSettings
   ) throws(HostFailure) {
     guard !isCompleted else { return }
-    for sysctl in spec.sysctlsInForce { try Self.apply(sysctl, in: sandbox) }
+    for sysctl in spec.effectiveSysctls { try Self.apply(sysctl, in: sandbox) }
     let resolver = spec.resolver(host: try Self.hostResolver(spec, settings), settings: settings)
     let hosts =
       spec.usesHostNetwork
@@ -30,13 +30,14 @@ extension PodSandbox {
 
   private static func apply(_ sysctl: Sysctl, in sandbox: Sandbox) throws(HostFailure) {
     let kind: Namespaces.Kind = sysctl.namespace == .ipc ? .ipc : .network
-    guard sysctl.namespace != nil, let pin = kind == .ipc ? sandbox.ipc : sandbox.network else {
+    guard sysctl.namespace != nil, let namespacePath = kind == .ipc ? sandbox.ipc : sandbox.network
+    else {
       throw HostFailure(
         "cannot set sysctl \(sysctl.name): this pod shares the setting with the host")
     }
     try trying(to: "set sysctl \(sysctl.name) to \"\(sysctl.value)\"") { () throws(Errno) in
-      try Namespaces.within(kind, at: pin) { () throws(Errno) in
-        // The kernel stops reading where a value has more words than it wants.
+      try Namespaces.within(kind, at: namespacePath) { () throws(Errno) in
+        // The kernel accepts only part of a value that has too many fields.
         let value = Bytes(sysctl.hostValue(users: sandbox.users) + "\n")
         guard try Files.open(sysctl.path, .write).writeSome(value) == value.count else {
           throw .invalid

@@ -2,45 +2,45 @@ import Base
 public import Linux
 import NodeAgentCore
 
-/// The process of which each of a node's supervisors begins as a copy. A copy need not load the
-/// program and its libraries, and shares their memory with all others.
+/// The process from which a node's supervisors are forked. A fork does not need to load the program
+/// and its libraries, and shares their memory with all other forks.
 ///
-/// The agent cannot be that process itself: it has threads, and holds every pod's secrets. It
-/// writes a pod's uid to the template's input, and reads from its output the supervisor's pid, or a
-/// negative error number.
+/// The agent cannot fork itself, because it has threads and holds every pod's secrets. It writes a
+/// pod's UID to the template's stdin, and reads the supervisor's PID, or a negative errno, from its
+/// stdout.
 public enum SupervisorTemplate {
-  /// A pipe never splits a write of this size, and only one is under way at a time.
+  /// A pipe writes this size atomically, and only one message is in flight at a time.
   static let messageBytesMax = 512
 
-  /// Makes supervisors until the agent has ended, and then returns nil. Within each supervisor it
-  /// returns that pod's folder, and `runc` holds the present copy.
-  public static func serve(podsFolder: String, runc: RuncCopy) throws(Errno) -> PodDirectory? {
+  /// Forks supervisors until the agent exits, and then returns nil. In each forked supervisor, it
+  /// returns the pod's directory, and `runc` holds the current copy.
+  public static func serve(podsDirectory: String, runc: RuncCopy) throws(Errno) -> PodDirectory? {
     let program = try Machine.executablePath()
     // If this fails, a real start fails too and reports it for its pod.
-    try? StartRehearsal.run()
+    try? SupervisorWarmUp.run()
     while true {
       let uid = try StandardStream.input.read(messageBytesMax).text
-      guard Pod.isValidUID(uid), try !hasAgentEnded() else { return nil }
-      let pod = PodDirectory("\(podsFolder)/\(uid)")
-      runc.renew { try OCIRuntime.path(of: RuntimeHandlers.runc) }
-      let answer: Int32
+      guard Pod.isValidUID(uid), try !hasAgentExited() else { return nil }
+      let pod = PodDirectory("\(podsDirectory)/\(uid)")
+      runc.refresh { try OCIRuntime.path(of: RuntimeHandlers.runc) }
+      let response: Int32
       do throws(Errno) {
         let log = try Files.open(pod.supervisorLogPath, [.write, .create, .append])
         let arguments = [program, "pod-supervisor", "--folder", pod.path]
-        guard let copy = try Process.forkSibling(shownAs: arguments, output: log) else {
+        guard let child = try Process.forkSibling(shownAs: arguments, output: log) else {
           return pod
         }
-        answer = copy.pid
+        response = child.pid
       } catch {
-        answer = -error.rawValue
+        response = -error.rawValue
       }
-      try StandardStream.output.write(Bytes(String(answer)))
+      try StandardStream.output.write(Bytes(String(response)))
     }
   }
 
-  /// A request can outlast its agent in the pipe. The next agent makes its own, and if there is
-  /// none, nobody would know of the supervisor and end it.
-  private static func hasAgentEnded() throws(Errno) -> Bool {
+  /// A request can remain in the pipe after its agent has exited. The next agent sends its own, and
+  /// without a next agent nothing would track or stop the supervisor.
+  private static func hasAgentExited() throws(Errno) -> Bool {
     var epoll = try Epoll()
     try epoll.add(StandardStream.input.rawValue, .hungUp, data: 0)
     var events: [(data: UInt64, readiness: Epoll.Readiness)] = []

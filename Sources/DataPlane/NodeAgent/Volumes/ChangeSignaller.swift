@@ -2,31 +2,34 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// Signals containers whose files have changed. Every call blocks.
+/// Signals containers whose mounted files have changed. Every call blocks.
 ///
-/// The versions that a container knows of are noted after its signal, in
-/// `volumes/.signalled-<container>`. An agent that dies may thus repeat a signal, but loses none.
+/// The volume versions that a container has been notified of are recorded after the signal, in
+/// `volumes/.signalled-<container>`. So an agent that crashes may repeat a signal, but never loses
+/// one.
 struct ChangeSignaller {
   let pod: PodDirectory
 
-  /// Call it once the volumes are written. Returns nil if no signal was due.
-  func deliver(_ wish: ChangeSignal) throws(HostFailure) -> ChangeSignal.Outcome? {
+  /// Call it after the volumes are written. Returns nil if no signal was needed.
+  func deliver(_ request: ChangeSignal) throws(HostFailure) -> ChangeSignal.Outcome? {
     let advice = "correct the annotation \(ChangeSignal.annotation)"
-    guard let signal = Signal(stopSignal: wish.signal) else {
-      return .failed(wish, cause: "unknown signal; \(advice)")
+    guard let signal = Signal(stopSignal: request.signal) else {
+      return .failed(request, cause: "unknown signal; \(advice)")
     }
-    guard !wish.volumes.isEmpty else {
+    guard !request.volumes.isEmpty else {
       return .failed(
-        wish,
+        request,
         cause: "the container must mount a ConfigMap or Secret without using subPath; \(advice)"
       )
     }
-    let note = "\(pod.path)/volumes/.signalled-\(wish.container)"
-    let (known, present) = (try SmallFile.read(at: note), try versions(of: wish.volumes))
-    if known == present { return nil }
-    let isSent = known == nil ? false : try send(signal, to: wish.container)
-    try SmallFile.write(present, at: note)
-    return isSent ? .sent(wish) : nil
+    let recordPath = "\(pod.path)/volumes/.signalled-\(request.container)"
+    let (recorded, current) = (
+      try SmallFile.read(at: recordPath), try versions(of: request.volumes)
+    )
+    if recorded == current { return nil }
+    let isSent = recorded == nil ? false : try send(signal, to: request.container)
+    try SmallFile.write(current, at: recordPath)
+    return isSent ? .sent(request) : nil
   }
 
   private func versions(of volumes: [String]) throws(HostFailure) -> Bytes {
@@ -39,17 +42,18 @@ struct ChangeSignaller {
     }
   }
 
-  /// Returns false for a container whose program has not begun: it will read the new files anyway.
+  /// Returns false if the container's program has not started, because it will read the new files
+  /// anyway.
   private func send(_ signal: Signal, to container: String) throws(HostFailure) -> Bool {
     let process: ProcessIdentity?
     do throws(PodDirectoryError) {
-      process = try pod.record()?[container]?.running?.process
+      process = try pod.readObservedState()?[container]?.running?.process
     } catch {
       throw HostFailure(error.message)
     }
     return try trying(to: "signal container \(container)") { () throws(Errno) in
       guard let process, try process.hasExecuted() else { return false }
-      try process.signal(signal, boot: try HostIdentity.boot())
+      try process.signal(signal, boot: try HostIdentity.bootID())
       return true
     }
   }

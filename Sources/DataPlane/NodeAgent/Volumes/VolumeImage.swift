@@ -7,13 +7,13 @@ struct VolumeImage {
   let file: String
   let mountPoint: String
 
-  /// To check and copy a large volume takes long.
+  /// Checking and copying a large volume takes a long time.
   private static let programTimeout = Duration.seconds(3600)
   private static let readOnlyFileSystem = Errno(rawValue: 30)
   private static let checkBytesMin = 16 << 20
 
-  /// Says why this host cannot make images; nil where it may be able to.
-  static var obstacle: String? {
+  /// Why this host cannot create images, or nil if the required programs are installed.
+  static var unsupportedReason: String? {
     do throws(HostFailure) {
       _ = try (VolumeProgram("mke2fs"), VolumeProgram("mount"))
       return nil
@@ -34,18 +34,18 @@ struct VolumeImage {
     }
   }
 
-  /// Creates the file system in the reserved file, with the files of `model` in it.
-  func format(from model: String) throws(HostFailure) {
+  /// Creates the file system in the reserved file, with the files of `template` in it.
+  func format(from template: String) throws(HostFailure) {
     // `default` gives a small volume the layout of the large one that it may become. Tables and
     // journal need no zeroing, since unwritten blocks read as zeros.
     try Self.run(
-      "mke2fs", "-q", "-F", "-t", "ext4", "-T", "default", "-m", "0", "-d", model, "-E",
+      "mke2fs", "-q", "-F", "-t", "ext4", "-T", "default", "-m", "0", "-d", template, "-E",
       "nodiscard,lazy_itable_init=1,lazy_journal_init=1", file)
     try fillHoles()
   }
 
-  /// Makes the file at least so long. The file system in it stays as it is.
-  private func lengthen(to bytes: Int64) throws(HostFailure) {
+  /// Extends the file to at least `bytes`, without changing the file system in it.
+  private func extend(to bytes: Int64) throws(HostFailure) {
     try trying(to: "resize \(file) to \(bytes) bytes") { () throws(Errno) in
       let image = try Files.open(file, [.write, .create])
       guard try image.status().size < bytes else { return }
@@ -54,11 +54,13 @@ struct VolumeImage {
     }
   }
 
-  /// mount(8) takes the loop device that the file may have already, since a second one would
-  /// corrupt it, and has the kernel free the device with its last mount.
+  /// Mounts the image. mount(8) reuses the file's existing loop device, because a second one would
+  /// corrupt it, and makes the kernel free the device on the last unmount.
   func mount() throws(HostFailure) {
     if isMounted { return }
-    try trying(to: "create \(mountPoint)") { () throws(Errno) in try Files.makeFolders(mountPoint) }
+    try trying(to: "create \(mountPoint)") { () throws(Errno) in
+      try Files.makeDirectories(mountPoint)
+    }
     // A loop device means that the file system is still mounted in some namespace.
     if try loopDevice() == nil { try check() }
     // `discard` would release the reserved space.
@@ -87,36 +89,36 @@ struct VolumeImage {
     guard Files.exists(mountPoint) else { return }
     try trying(to: "unmount \(mountPoint)") { () throws(Errno) in
       try Mounts.detach(mountPoint)
-      // This also ends the copies of the mount in other namespaces.
-      try Files.removeFolder(mountPoint)
+      // This also removes the copies of the mount in other namespaces.
+      try Files.removeDirectory(mountPoint)
     }
   }
 
-  /// Lets the mounted file system fill its file. Returns false where the kernel refuses, as it does
-  /// without CAP_SYS_RESOURCE.
+  /// Expands the mounted file system to fill its file. Returns false if the kernel rejects that, as
+  /// it does without CAP_SYS_RESOURCE.
   func growMounted() throws(HostFailure) -> Bool {
     guard let device = try loopDevice() else { return false }
     try Self.run("losetup", "--set-capacity", device)
     return try Self.attempt("resize2fs", [device]).hasSucceeded
   }
 
-  /// Lets the unmounted file system fill its file. Returns false where somebody still holds it.
+  /// Expands the unmounted file system to fill its file. Returns false if it is still in use.
   ///
-  /// Such a resize has no journal and must not be cut short, so it is done on a copy.
+  /// An offline resize has no journal and must not be interrupted, so it is done on a copy.
   func growUnmounted(to bytes: Int64, usedBytes: UInt64) throws(HostFailure) -> Bool {
     guard try loopDevice() == nil else { return false }
     let copy = VolumeImage(file: file + ".grown", mountPoint: mountPoint)
     try copy.remove()
-    try checkRoomForCopy(of: usedBytes)
+    try checkSpaceForCopy(of: usedBytes)
     do throws(HostFailure) {
       try Self.run("e2image", "-ra", file, copy.file)
-      try copy.lengthen(to: bytes)
+      try copy.extend(to: bytes)
       let check = try Self.attempt("e2fsck", ["-fp", copy.file])
-      // With 1 it says that it has corrected something.
-      guard check.exit.shellCode <= 1 else { throw HostFailure("e2fsck: \(check.complaint)") }
+      // The exit code 1 means that errors were corrected.
+      guard check.exit.shellCode <= 1 else { throw HostFailure("e2fsck: \(check.errorSummary)") }
       try Self.run("resize2fs", copy.file)
-      // resize2fs cuts off what is less than a block.
-      try copy.lengthen(to: bytes)
+      // resize2fs truncates a partial last block.
+      try copy.extend(to: bytes)
     } catch {
       try copy.remove()
       throw error
@@ -124,15 +126,15 @@ struct VolumeImage {
     try trying(to: "replace \(file)") { () throws(Errno) in
       try Files.open(copy.file, .write).sync()
       try Files.rename(copy.file, to: file)
-      try Files.syncFolder(Files.folder(of: file))
+      try Files.syncDirectory(Files.directory(of: file))
     }
     try fillHoles()
     return true
   }
 
-  /// A copy that filled the disk would have pods evicted and make the writes to other volumes fail,
-  /// at every try. So a twentieth of the disk must stay free.
-  private func checkRoomForCopy(of used: UInt64) throws(HostFailure) {
+  /// A copy that filled the disk would cause evictions and fail writes to other volumes, on every
+  /// retry. So 5% of the disk must stay free.
+  private func checkSpaceForCopy(of used: UInt64) throws(HostFailure) {
     let disk = try trying(to: "inspect \(file)") { () throws(Errno) in
       try Files.space(file)
     }
@@ -161,7 +163,7 @@ struct VolumeImage {
 
   private static func attempt(
     _ name: String, _ arguments: [String]
-  ) throws(HostFailure) -> ProgramRun {
+  ) throws(HostFailure) -> SubprocessRun {
     try VolumeProgram(name).attempt(arguments, timeout: programTimeout)
   }
 }

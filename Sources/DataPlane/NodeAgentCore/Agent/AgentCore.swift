@@ -3,38 +3,38 @@ public import EtcdAPI
 import Informers
 public import Objects
 
-/// The agent of one node minus its files, processes and sockets, as a value: makes the pods under
-/// `/nodes/<node>/desired/` so and reports under `/nodes/<node>/actual/`. It goes on without the
-/// store, from its own copy of what is desired.
+/// The state machine of a node agent, without any I/O. It runs the pods under
+/// `/nodes/<node>/desired/` and reports their status under `/nodes/<node>/actual/`. If the store is
+/// unavailable, it continues from its on-disk copy of the desired pods.
 ///
-///     store watch --> desired --> kept --\
-///     host --------> supplies ------------|
-///     runtime ----> record, supervisor ---+--> PodPlanner --> orders, supervisors, reports
-///     clock --------> tick --------------/
+///     store watch --> pod spec, saved on disk --\
+///     host ---------> prerequisites -------------|
+///     runtime ------> observed state ------------+--> PodPlanner --> desired state, reports
+///     clock --------> tick ---------------------/
 ///
-/// The same core runs pods as containers, as processes and in memory (`HollowNode`): whatever
-/// carries out `PodCommand` and `PrerequisiteCommand` is the runtime.
+/// The same core runs pods as containers, as host processes and in memory (`HollowNode`), depending
+/// on what executes `PodRuntimeCommand` and `PrerequisiteCommand`.
 public struct AgentCore: Core, Sendable {
   public struct Configuration: Sendable {
     public var node: String
     public var backoff: RestartBackoff
-    /// Without a renewal for this long the store drops the heartbeat; renewed each third of it.
+    /// The TTL of the node's heartbeat lease in the store. It is renewed every third of the TTL.
     public var leaseSeconds: Int64 = 10
     /// Whether pods start with an empty service account token while no API server responds.
     public var isAPIServerOptional = false
-    /// What changes within this time is written once.
+    /// Status changes within this time are combined into one write.
     public var reportDelay = Duration.milliseconds(30)
-    /// How long the report of a pod that only begins waits for its containers to run.
-    public var startPatience = Duration.seconds(1)
+    /// How long the status report of a starting pod waits for its containers to run.
+    public var startReportDelay = Duration.seconds(1)
     /// The interval between health checks of a local volume; nil for none.
     public var volumeCheckInterval: Duration?
-    /// Reports being written at once.
+    /// The maximum number of concurrent report writes.
     public var writesMax = 16
-    /// The number of new pods whose containers are being started at once; at least 1.
+    /// The maximum number of new pods whose containers start concurrently; at least 1.
     public var startsMax = Int.max
-    /// The runtime executes nothing: pods need not say what.
+    /// Whether the runtime only simulates containers, so that pods need no command.
     public var isHollow = false
-    /// The class of pods that choose none.
+    /// The default runtime class, for pods that do not specify one.
     public var runtime = RuntimeClass.process
     /// Whether pods other than static ones may run as host processes.
     public var allowsHostProcesses = true
@@ -43,11 +43,11 @@ public struct AgentCore: Core, Sendable {
     public var podPIDsMax: Int64?
     public var network = NetworkSettings()
     public var eviction = EvictionSettings()
-    /// The node's address; empty where it has none to tell.
+    /// The node's address, or an empty string if it has none to report.
     public var address = ""
-    /// Seeds waits after failures, so that not all nodes come back at once.
+    /// The seed for the jitter of retries, so that nodes do not all reconnect at the same time.
     public var entropy: UInt64 = 0
-    /// Receives the uid of the pod that is being read or planned.
+    /// Receives the UID of the pod that is being decoded or planned.
     public var crashContext: CrashContext?
 
     public init(node: String, backoff: RestartBackoff = RestartBackoff()) {
@@ -57,80 +57,84 @@ public struct AgentCore: Core, Sendable {
   }
 
   public enum Event: CoreEvent, Sendable {
-    /// Once, and before anything from the store: what an earlier life left on the node.
-    case start(Inheritance)
+    /// Sent once, before any store event, with the state that the previous agent left on the node.
+    case start(RecoveredState)
     case store(StoreEvent)
-    case runtime(PodEvent)
-    case supply(uid: String, PrerequisiteEvent)
+    case runtime(PodRuntimeEvent)
+    case prerequisite(uid: String, PrerequisiteEvent)
     indirect case volume(name: String, VolumeOutcome)
-    /// The host describes itself. Until it has, no pod is refused for want of room.
+    /// The host's description of itself. Until the first one, no pod is rejected for lack of
+    /// resources.
     indirect case nodeReport(NodeReport)
-    /// The host tells regularly what it has left.
-    case measured([PressureSignal: AvailableResource])
-    /// Answers a `Survey` with the pods' uses by their uids, and the stocks after it.
-    case surveyed(
-      PressureSignal, uses: [String: PodUse], stocks: [PressureSignal: AvailableResource])
-    /// The announcement that stands, if any. The first comes before `start`, in the same step.
+    /// The periodic measurement of the host's available resources.
+    case resourcesMeasured([PressureSignal: AvailableResource])
+    /// The result of a `UsageScan`: the usage by pod UID, and the available resources afterwards.
+    case usageScanned(
+      PressureSignal, usage: [String: PodResourceUsage],
+      available: [PressureSignal: AvailableResource])
+    /// The active shutdown request, if any. The first of these events precedes `start`, in the same
+    /// step.
     case shutdown(NodeShutdown?)
-    /// All pods that the host's manifests name now; no two have one name. It comes after `start`.
+    /// All pods that the host's manifests currently define, with unique names. It follows `start`.
     case staticPods([StaticPod])
     case tick
-    /// The agent ends; the pods go on, and so does the heartbeat until its lease lapses.
+    /// Stops the agent. The pods keep running, and the heartbeat remains until its lease expires.
     case stop
   }
 
   public enum Effect: Hashable, Sendable {
     case store(StoreEffect)
-    /// To be carried out in order; `PodCommand` says which event answers it.
-    case runtime(PodCommand)
-    case supply(uid: String, PrerequisiteCommand)
-    /// To be answered once, by the event `volume`.
-    indirect case volume(name: String, VolumeOrder)
-    /// Record an event for people.
-    indirect case notice(PodNotice)
-    /// Keep the lease for the next life, so that it takes the heartbeat up again.
+    /// Execute these in order. `PodRuntimeCommand` documents the event that completes each one.
+    case runtime(PodRuntimeCommand)
+    case prerequisite(uid: String, PrerequisiteCommand)
+    /// Respond exactly once, with the event `volume`.
+    indirect case volume(name: String, DesiredVolumeState)
+    /// Record a Kubernetes Event.
+    indirect case recordEvent(PodEventRecord)
+    /// Save the lease ID, so that the next agent can take over the heartbeat.
     case saveLease(Int64)
-    /// For who looks at the node from outside: whether the agent has a session with the store.
-    case markSession(Bool)
-    /// Tell whoever announced the shutdown how far it has come.
-    case markShutdown(NodeShutdown, NodeShutdown.Progress)
-    case survey(Survey)
-    /// A `tick` is wanted, at this time at the latest; each step asks anew.
+    /// Publish to other processes whether the agent has a session with the store.
+    case sessionChanged(Bool)
+    /// Report the progress of a shutdown to its requester.
+    case shutdownProgress(NodeShutdown, NodeShutdown.Progress)
+    case scanUsage(UsageScan)
+    /// Deliver a `tick` no later than this time. Each step requests it again.
     case wake(at: Instant)
-    case note(Note)
-    /// After `stop`: nothing more follows.
+    case log(LogMessage)
+    /// The last effect, after `stop`.
     case stopped
   }
 
-  /// What an earlier life of the agent left on the node.
-  public struct Inheritance: Hashable, Sendable {
+  /// The state that the previous agent left on the node.
+  public struct RecoveredState: Hashable, Sendable {
     public var lease: Int64?
-    public var pods: [KeptPod]
-    /// The names of the orders for which a CSI volume may be staged.
+    public var pods: [StoredPod]
+    /// The attachment names for which a CSI volume may be staged.
     public var stagedVolumes: Set<String> = []
 
-    public init(lease: Int64? = nil, pods: [KeptPod] = []) {
+    public init(lease: Int64? = nil, pods: [StoredPod] = []) {
       self.lease = lease
       self.pods = pods
     }
   }
 
-  /// Tells whether this life of the agent has heard from the store what is desired.
-  enum FirstContact: Equatable {
-    case awaited(until: Instant)
-    /// Pods that a reboot has ended begin again with what the node has.
+  /// Whether this agent process has read the desired state from the store yet.
+  enum InitialSync: Equatable {
+    case pending(until: Instant)
+    /// The store has not responded in time. Pods that a reboot stopped restart from the on-disk
+    /// state.
     case overdue
-    case made
+    case completed
   }
 
-  /// One step's time and what follows from it.
-  struct Turn {
+  /// The current time and the collected effects of one step.
+  struct StepContext {
     let moment: Moment
     var now: Instant { moment.instant }
     var effects: [Effect] = []
 
-    mutating func note(_ text: String, _ fields: [[String]] = [], isWarning: Bool = true) {
-      effects.append(.note(Note(isWarning: isWarning, text: text, fields: fields)))
+    mutating func log(_ message: String, _ fields: [[String]] = [], isWarning: Bool = true) {
+      effects.append(.log(LogMessage(isWarning: isWarning, text: message, fields: fields)))
     }
   }
 
@@ -138,34 +142,34 @@ public struct AgentCore: Core, Sendable {
   let keys: NodeKeys
   let planner: PodPlanner
   var pods: [String: AgentPod] = [:]
-  /// When to plan a pod, or to try again what failed, if nothing happens before.
-  var wakes: [String: Instant] = [:]
-  /// When to probe or look at a pod's containers next.
-  var questions: [String: Instant] = [:]
-  /// What the node has, as it last reported it; nil before that.
-  @IndirectOptional var room: NodeFacts?
+  /// When to plan each pod again or retry a failed write, unless an event comes first.
+  var requeueTimes: [String: Instant] = [:]
+  /// When to next probe or inspect each pod's containers.
+  var nextProbeTimes: [String: Instant] = [:]
+  /// The node's resources as last reported by the host; nil before the first report.
+  @IndirectOptional var nodeInfo: NodeSummary?
   @IndirectOptional var node: NodeReport?
-  var gauge: PressureGauge
-  var surveys: [PressureSignal: SurveyState] = [:]
+  var pressureTracker: PressureTracker
+  var usageScans: [PressureSignal: UsageScanState] = [:]
   @IndirectOptional var shutdown: ShutdownState?
   var staticPods: [StaticPod] = []
   var sources: [ObjectKey: SourceWatch] = [:]
   var sourcesByPod: [String: Set<ObjectKey>] = [:]
-  /// By namespace.
+  /// The Service watches, by namespace.
   var services: [String: ServiceWatch] = [:]
-  var starts: StartQueue
+  var startQueue: StartQueue
   var volumes = DesiredVolumes()
   var reports = ReportQueue()
   var session = AgentSession()
-  var firstContact: FirstContact?
+  var initialSync: InitialSync?
   var random: PRNG
   private var isStopped = false
 
   public init(_ configuration: Configuration) {
     self.configuration = configuration
     keys = NodeKeys(node: configuration.node)
-    starts = StartQueue(turnsMax: configuration.startsMax)
-    gauge = PressureGauge(configuration.eviction)
+    startQueue = StartQueue(slotsMax: configuration.startsMax)
+    pressureTracker = PressureTracker(configuration.eviction)
     random = PRNG(seed: configuration.entropy)
     planner = PodPlanner(backoff: configuration.backoff)
     volumes.checkInterval = configuration.volumeCheckInterval
@@ -174,94 +178,95 @@ public struct AgentCore: Core, Sendable {
   public mutating func step(
     _ events: [Event], at moment: Moment, into effects: inout [Effect]
   ) {
-    var turn = Turn(moment: moment)
-    for event in events where !isStopped { take(event, &turn) }
+    var context = StepContext(moment: moment)
+    for event in events where !isStopped { handle(event, &context) }
     if !isStopped {
-      advanceShutdown(&turn)
-      beginStaticPods(&turn)
-      while let uid = starts.advance(now: turn.now) { plan(uid, &turn) }
-      beginVolumeOrders(&turn)
-      writeReports(&turn)
-      wake(&turn)
+      advanceShutdown(&context)
+      startStaticPods(&context)
+      while let uid = startQueue.advance(now: context.now) { plan(uid, &context) }
+      startVolumeOperations(&context)
+      writeReports(&context)
+      scheduleTick(&context)
     }
-    effects += turn.effects
+    effects += context.effects
   }
 
-  private mutating func take(_ event: Event, _ turn: inout Turn) {
+  private mutating func handle(_ event: Event, _ context: inout StepContext) {
     switch event {
-    case .start(let inheritance): start(inheritance, &turn)
-    case .store(.answered(let id, let answer)): answered(id, answer, &turn)
-    case .store(.delivered(let id, let delivery)): delivered(id, delivery, &turn)
-    case .runtime(let event): take(event, &turn)
-    case .supply(let uid, let event): take(event, of: uid, &turn)
-    case .volume(let name, let outcome): take(outcome, ofVolume: name, &turn)
-    case .nodeReport(let report): describe(report, &turn)
-    case .measured(let stocks): measured(stocks, &turn)
-    case .surveyed(let signal, let uses, let stocks):
-      surveyed(signal, uses: uses, stocks: stocks, &turn)
-    case .shutdown(let announcement): announce(announcement, &turn)
-    case .staticPods(let read): take(staticPods: read, &turn)
-    case .tick: tick(&turn)
-    case .stop: stop(&turn)
+    case .start(let recovered): start(recovered, &context)
+    case .store(.completed(let id, let result)): handleResponse(id, result, &context)
+    case .store(.delivered(let id, let delivery)): handleDelivery(id, delivery, &context)
+    case .runtime(let event): handle(event, &context)
+    case .prerequisite(let uid, let event): handle(event, of: uid, &context)
+    case .volume(let name, let outcome): handle(outcome, ofVolume: name, &context)
+    case .nodeReport(let report): updateNodeReport(report, &context)
+    case .resourcesMeasured(let available): handleMeasurement(available, &context)
+    case .usageScanned(let signal, let usage, let available):
+      handleUsageScan(signal, podUsage: usage, available: available, &context)
+    case .shutdown(let request): handleShutdownRequest(request, &context)
+    case .staticPods(let manifests): handle(staticPods: manifests, &context)
+    case .tick: tick(&context)
+    case .stop: stop(&context)
     }
   }
 
-  /// Uids of the pods that the agent looks after, in order.
+  /// The sorted UIDs of the pods that the agent manages.
   public var podUIDs: [String] { pods.keys.sorted() }
 
-  private mutating func start(_ inheritance: Inheritance, _ turn: inout Turn) {
-    let reading = reading
-    for kept in inheritance.pods {
-      pods[kept.uid] = AgentPod(uid: kept.uid)
-      pods[kept.uid]?.adopt(kept, for: reading, at: turn.moment)
+  private mutating func start(_ recovered: RecoveredState, _ context: inout StepContext) {
+    let decodingContext = decodingContext
+    for stored in recovered.pods {
+      pods[stored.uid] = AgentPod(uid: stored.uid)
+      pods[stored.uid]?.adopt(stored, for: decodingContext, at: context.moment)
     }
-    // Only now: those that run take their room before one that waits is judged.
-    for uid in podUIDs { plan(uid, &turn) }
-    firstContact = .awaited(until: turn.now + .seconds(configuration.leaseSeconds))
-    session.lease = inheritance.lease
-    volumes.staged = inheritance.stagedVolumes
-    openSession(&turn)
+    // Plan only after all pods are added, so that running pods are counted before a pending one is
+    // admitted.
+    for uid in podUIDs { plan(uid, &context) }
+    initialSync = .pending(until: context.now + .seconds(configuration.leaseSeconds))
+    session.lease = recovered.lease
+    volumes.staged = recovered.stagedVolumes
+    openSession(&context)
   }
 
-  private mutating func stop(_ turn: inout Turn) {
-    stopReading(&turn)
+  private mutating func stop(_ context: inout StepContext) {
+    stopInformer(&context)
     isStopped = true
-    turn.effects.append(.stopped)
+    context.effects.append(.stopped)
   }
 
   // MARK: - Time
 
-  private mutating func tick(_ turn: inout Turn) {
-    let now = turn.now
-    if case .awaited(let due) = firstContact, due <= now {
-      firstContact = .overdue
-      for uid in podUIDs { plan(uid, &turn) }
+  private mutating func tick(_ context: inout StepContext) {
+    let now = context.now
+    if case .pending(let due) = initialSync, due <= now {
+      initialSync = .overdue
+      for uid in podUIDs { plan(uid, &context) }
     }
-    for uid in wakes.filter({ $0.value <= now }).keys.sorted() {
-      wakes[uid] = nil
-      if pods[uid]?.unkept != nil { keep(uid, &turn) }
-      plan(uid, &turn)
+    for uid in requeueTimes.filter({ $0.value <= now }).keys.sorted() {
+      requeueTimes[uid] = nil
+      if pods[uid]?.pendingSpec != nil { saveSpec(uid, &context) }
+      plan(uid, &context)
     }
-    for uid in questions.filter({ $0.value <= now }).keys.sorted() { ask(uid, &turn) }
-    sessionTick(&turn)
-    sourcesTick(&turn)
-    servicesTick(&turn)
+    for uid in nextProbeTimes.filter({ $0.value <= now }).keys.sorted() { runProbes(uid, &context) }
+    sessionTick(&context)
+    sourcesTick(&context)
+    servicesTick(&context)
   }
 
-  private mutating func wake(_ turn: inout Turn) {
+  private mutating func scheduleTick(_ context: inout StepContext) {
     var times = session.dueTimes + sources.values.compactMap(\.informer.nextDue)
     times += services.values.compactMap(\.informer.nextDue)
-    if session.canWrite, reports.writesUnderWay < configuration.writesMax,
+    if session.canWrite, reports.writesInFlight < configuration.writesMax,
       let due = reports.nextDue
     {
       times.append(due)
     }
-    times += wakes.values
-    times += questions.values
+    times += requeueTimes.values
+    times += nextProbeTimes.values
     if let due = volumes.nextDue { times.append(due) }
-    if let due = starts.nextDue { times.append(due) }
+    if let due = startQueue.nextDue { times.append(due) }
     if let due = shutdown?.criticalDue { times.append(due) }
-    if case .awaited(let due) = firstContact { times.append(due) }
-    if let first = times.min() { turn.effects.append(.wake(at: first)) }
+    if case .pending(let due) = initialSync { times.append(due) }
+    if let first = times.min() { context.effects.append(.wake(at: first)) }
   }
 }

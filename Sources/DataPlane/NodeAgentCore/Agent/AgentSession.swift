@@ -2,46 +2,45 @@ import Base
 import EtcdAPI
 import Informers
 
-/// The node's session with the store: whose heartbeat stands, and how far the desired pods are
-/// read.
+/// The state of the node's session with the store: its heartbeat, and the informer for its desired
+/// state.
 ///
-///     apart --> asking (does the known lease live?) --> planting --> held --> (renewals)
-///         \---> granting ----------------------------/     |           |
-///                                                       contested <--- apart (fence lost)
+///     disconnected --> checkingLease --> creating --> established --> (renewals)
+///          ^   \-----> grantingLease ----/   |             |
+///          \-------- held by another agent --/-- key lost -/
 struct AgentSession: Sendable {
-  /// The lease that this node's heartbeat stands under, or is to.
+  /// The lease to which the node's heartbeat key is or will be attached.
   var lease: Int64?
-  var heartbeat = Heartbeat.apart(until: nil)
-  /// Follows what is desired; nil without a heartbeat.
+  var heartbeat = Heartbeat.disconnected(until: nil)
+  /// Watches the desired state; nil without a heartbeat.
   var informer: Informer?
-  /// The list that it has asked for.
-  var listing: StoreCallID?
-  /// Writes of reports under way, by call.
+  /// The informer's list request in progress.
+  var pendingList: StoreCallID?
+  /// The report writes in progress, by call ID.
   var writes: [StoreCallID: ReportQueue.Write] = [:]
-  /// What was last told to the outside.
-  var isMarked = false
-  /// In a row.
-  private var failures = 0
+  /// The session state that was last published to other processes.
+  var isConnected = false
+  private var consecutiveFailures = 0
   private var lastCall: UInt64 = 0
   private var lastWatch: UInt64 = 0
 
   static let backoff = Backoff(first: .milliseconds(500), longest: .seconds(5))
 
   enum Heartbeat: Equatable, Sendable {
-    /// No session; the next attempt begins at the time, or with the start.
-    case apart(until: Instant?)
-    case asking(StoreCallID, lease: Int64)
-    case granting(StoreCallID)
-    case planting(StoreCallID, lease: Int64)
-    /// A heartbeat without a lease is nobody's and would stand for ever; one under our lease is an
-    /// earlier life's: it is written anew under ours.
+    /// There is no session. The next attempt starts at `until`, or with the agent if that is nil.
+    case disconnected(until: Instant?)
+    case checkingLease(StoreCallID, lease: Int64)
+    case grantingLease(StoreCallID)
+    case creating(StoreCallID, lease: Int64)
+    /// The key is being rewritten with this agent's lease. Either it had no lease and would never
+    /// expire, or the previous agent wrote it with the same lease.
     case replacing(StoreCallID, lease: Int64)
-    case held(Hold)
+    case established(ActiveHeartbeat)
   }
 
-  /// The node's hold on its keys: while the heartbeat has the mod revision `fence`, nobody else has
-  /// it, and nothing that this node sent under an earlier fence is taken.
-  struct Hold: Equatable, Sendable {
+  /// An established heartbeat. While the key has the mod revision `fence`, no other agent owns it,
+  /// and the store rejects all writes that this node sent with an earlier fence.
+  struct ActiveHeartbeat: Equatable, Sendable {
     let lease: Int64
     let fence: Int64
     var renewal: Renewal
@@ -49,23 +48,24 @@ struct AgentSession: Sendable {
 
   enum Renewal: Equatable, Sendable {
     case due(Instant)
-    case asked(StoreCallID)
+    case inFlight(StoreCallID)
   }
 
-  var hold: Hold? {
-    if case .held(let hold) = heartbeat { hold } else { nil }
+  var activeHeartbeat: ActiveHeartbeat? {
+    if case .established(let activeHeartbeat) = heartbeat { activeHeartbeat } else { nil }
   }
 
-  /// Reports of this hold may be written: what stands was read.
+  /// Whether reports may be written, which requires that this session has listed the existing keys.
   var canWrite: Bool { informer?.isListed ?? false }
 
-  /// When something is to be done although nothing happens.
+  /// The times at which the session needs a tick.
   var dueTimes: [Instant] {
     var times: [Instant] = []
     switch heartbeat {
-    case .apart(let until): if let until { times.append(until) }
-    case .held(let hold): if case .due(let time) = hold.renewal { times.append(time) }
-    case .asking, .granting, .planting, .replacing: break
+    case .disconnected(let until): if let until { times.append(until) }
+    case .established(let activeHeartbeat):
+      if case .due(let time) = activeHeartbeat.renewal { times.append(time) }
+    case .checkingLease, .grantingLease, .creating, .replacing: break
     }
     if let due = informer?.nextDue { times.append(due) }
     return times
@@ -81,11 +81,11 @@ struct AgentSession: Sendable {
     return StoreWatchID(lastWatch)
   }
 
-  mutating func succeeded() { failures = 0 }
+  mutating func resetBackoff() { consecutiveFailures = 0 }
 
-  /// How long to wait after another failure.
-  mutating func failed(_ random: inout PRNG) -> Duration {
-    failures += 1
-    return Self.backoff.delay(afterFailures: failures, random: &random)
+  /// Counts a failure, and returns the delay before the next attempt.
+  mutating func nextBackoff(_ random: inout PRNG) -> Duration {
+    consecutiveFailures += 1
+    return Self.backoff.delay(afterFailures: consecutiveFailures, random: &random)
   }
 }

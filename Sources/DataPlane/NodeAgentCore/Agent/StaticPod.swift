@@ -2,32 +2,34 @@ public import Base
 import JSON
 import Objects
 
-/// A pod that a node runs because a file on its host says so, with or without a control plane.
+/// A pod that a node runs from a manifest file on its host, with or without a control plane.
 public struct StaticPod: Hashable, Sendable {
-  /// It follows from the manifest, so a changed manifest is another pod.
+  /// Derived from the manifest, so a changed manifest defines a new pod.
   public let uid: String
-  /// The pod in the form of a desired key's value.
+  /// The pod in the format of a desired pod in the store.
   let value: Bytes
 
-  /// Says why a file is no static pod.
-  public struct Refusal: Error, Hashable, Sendable {
+  /// The reason why a file is not a valid static pod manifest.
+  public struct ManifestError: Error, Hashable, Sendable {
     public let message: String
   }
 
   private static let prefix = "static-"
   private static let volumeKinds: Set = ["name", "hostPath", "emptyDir", "downwardAPI", "image"]
 
-  /// Reads a manifest in YAML or JSON. `digest` gives 16 hexadecimal digits of a hash.
-  public init(manifest: Bytes, node: String, digest: (Bytes) -> String) throws(Refusal) {
+  /// Parses a manifest in YAML or JSON. `digest` returns 16 hexadecimal digits of a hash.
+  public init(manifest: Bytes, node: String, digest: (Bytes) -> String) throws(ManifestError) {
     let document = try Self.pod(in: manifest)
     let pod = CoreV1.Pod(value: document)
     let (name, namespace) = ("\(pod.metadata.name)-\(node)", pod.metadata.namespaceOrDefault)
     guard !pod.metadata.name.isEmpty, NodeKeys.isValidName(name)
-    else { throw Refusal(message: "metadata.name: expected lowercase letters, digits and '-'") }
-    guard !pod.spec.containers.isEmpty else {
-      throw Refusal(message: "spec.containers: expected at least one container")
+    else {
+      throw ManifestError(message: "metadata.name: expected lowercase letters, digits and '-'")
     }
-    try Self.checkIndependence(of: pod.spec, in: namespace)
+    guard !pod.spec.containers.isEmpty else {
+      throw ManifestError(message: "spec.containers: expected at least one container")
+    }
+    try Self.checkNoAPIReferences(of: pod.spec, in: namespace)
     let uid =
       Self.prefix + digest(Bytes("\(namespace)/\(name)")) + "-" + digest(Bytes(document.text()))
     var desired = CoreV1.Pod { ($0.apiVersion, $0.kind) = ("v1", "Pod") }
@@ -40,35 +42,35 @@ public struct StaticPod: Hashable, Sendable {
     (self.uid, value) = (uid, desired.json.bytes)
   }
 
-  /// Tells a static pod's uid from those that the control plane gives.
+  /// Whether a UID belongs to a static pod, as opposed to one from the control plane.
   static func isStatic(_ uid: String) -> Bool { uid.hasPrefix(prefix) }
 
-  /// Returns whether two uids are versions of one pod.
-  public static func haveOneName(_ first: String, _ second: String) -> Bool {
+  /// Whether two UIDs belong to versions of the same pod.
+  public static func haveSameName(_ first: String, _ second: String) -> Bool {
     first.split(byte: "-").prefix(2) == second.split(byte: "-").prefix(2)
   }
 
-  private static func pod(in manifest: Bytes) throws(Refusal) -> JSONValue {
+  private static func pod(in manifest: Bytes) throws(ManifestError) -> JSONValue {
     let values: [JSONValue]
     do throws(YAMLError) {
       values = try YAMLDocument.documents(in: manifest).map(\.value).filter { !$0.isNull }
     } catch {
-      throw Refusal(message: "\(error)")
+      throw ManifestError(message: "\(error)")
     }
     guard values.count == 1, values[0]["kind"] == "Pod" else {
-      throw Refusal(message: "expected exactly one document of kind Pod")
+      throw ManifestError(message: "expected exactly one document of kind Pod")
     }
     return values[0]
   }
 
-  private static func checkIndependence(of spec: CoreV1.PodSpec, in namespace: String)
-    throws(Refusal)
+  private static func checkNoAPIReferences(of spec: CoreV1.PodSpec, in namespace: String)
+    throws(ManifestError)
   {
     guard spec.volumes.flatMap(\.json.members).allSatisfy({ volumeKinds.contains($0.name) }),
       spec.serviceAccountName.isEmpty, spec.serviceAccount.isEmpty,
       PodSources.allKeys(of: spec, in: namespace).isEmpty
     else {
-      throw Refusal(
+      throw ManifestError(
         message: "a static pod cannot use ConfigMaps, Secrets, PVCs or service accounts: provide "
           + "files with a hostPath volume")
     }

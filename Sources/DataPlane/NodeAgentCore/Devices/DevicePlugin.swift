@@ -21,7 +21,7 @@ public struct DevicePlugin: Sendable {
     guard request.string(1) == version else {
       throw HostFailure("the API version \"\(request.string(1))\" is not supported; use \(version)")
     }
-    guard let endpoint = VolumePath.inner(request.string(2)), !endpoint.isEmpty else {
+    guard let endpoint = VolumePath.relative(request.string(2)), !endpoint.isEmpty else {
       throw HostFailure("the endpoint \"\(request.string(2))\" is not a relative path")
     }
     return (request.string(3), endpoint)
@@ -39,7 +39,7 @@ public struct DevicePlugin: Sendable {
     }
   }
 
-  /// Returns the call that asks which devices the plugin prefers; nil if it has no preference.
+  /// Returns the call that queries the plugin's preferred devices, or nil if it has no preference.
   public func preferenceCall(for choice: DeviceChoice) -> PluginCall? {
     guard hasPreference, choice.required.count < choice.count else { return nil }
     let request = PluginMessage([

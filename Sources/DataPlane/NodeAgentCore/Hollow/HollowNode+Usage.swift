@@ -3,15 +3,15 @@ import JSON
 public import Objects
 
 extension HollowNode {
-  /// Says what each running container of a pod uses: `cpu=250m,memory=64Mi`.
+  /// The annotation that sets the usage of each running container of a pod: `cpu=250m,memory=64Mi`.
   public static let usageAnnotation = "keelson.dev/hollow-usage"
 
-  /// The node uses exactly as much as its pods' annotations say at this moment.
+  /// Returns the node's usage, which is the sum of what its pods' annotations currently specify.
   public func usage(at now: WallTime) -> NodeUsage {
     let window = UsageWindow(end: now, length: .zero)
     let pods = podUIDs.compactMap { uid -> PodUsage? in
-      let running = (runtime.record(of: uid)?.containers ?? []).filter { $0.running != nil }
-      guard !running.isEmpty, let pod = desired(uid) else { return nil }
+      let running = (runtime.observedState(of: uid)?.containers ?? []).filter { $0.running != nil }
+      guard !running.isEmpty, let pod = spec(uid) else { return nil }
       let usage = Self.usage(of: pod)
       return PodUsage(
         uid: uid, window: window, containers: running.reduce(into: [:]) { $0[$1.name] = usage })
@@ -19,14 +19,14 @@ extension HollowNode {
     return NodeUsage(window: window, total: pods.map(\.total).reduce(.zero, +), pods: pods)
   }
 
-  private static func usage(of pod: DesiredPodFile) -> Usage {
+  private static func usage(of pod: StoredPodSpec) -> Usage {
     guard let json = try? JSONValue(parsing: pod.value) else { return .zero }
     return Usage(annotation: CoreV1.Pod(value: json).metadata.annotations[usageAnnotation] ?? "")
   }
 }
 
 extension Usage {
-  /// An amount that is left out or cannot be read counts as zero.
+  /// A missing or invalid amount counts as zero.
   init(annotation: String) {
     var amounts: [Substring: Quantity] = [:]
     for part in annotation.filter({ $0 != " " }).split(byte: ",") {

@@ -2,9 +2,9 @@ public import Base
 public import EtcdAPI
 import JSON
 
-/// A node whose containers are hollow: the real `AgentCore`, and in place of files and processes a
-/// disk and a runtime in memory. `keelson agent --hollow` runs many on real connections, the
-/// simulator on simulated ones.
+/// A simulated node, as in Kubemark: the real `AgentCore` with an in-memory disk and runtime.
+/// `keelson agent --hollow` runs many of them over real connections, and the simulator over
+/// simulated ones.
 ///
 ///     store --> AgentCore --> commands --> disk, host, runtime --> events --> AgentCore
 public struct HollowNode: Core, Sendable {
@@ -13,7 +13,7 @@ public struct HollowNode: Core, Sendable {
     public var runtime = HollowRuntime.Settings()
     public var host = HollowHost.Settings()
     public var address = "127.0.0.1"
-    /// Nil for a node that serves no usage.
+    /// Nil for a node that does not serve usage metrics.
     public var port: Int?
     public var processors = 8
     public var memoryKibibytes: Int64 = 32 << 20
@@ -28,26 +28,27 @@ public struct HollowNode: Core, Sendable {
   }
 
   public enum Event: CoreEvent, Sendable {
-    /// First, and again after `killAgent`, `reboot` or `stop`.
+    /// The first event, and sent again after `killAgent`, `reboot` or `stop`.
     case start
     case store(StoreEvent)
-    /// The host has these stocks left, and its pods, by uid, use so much of whatever is short.
-    case measured([PressureSignal: AvailableResource], uses: [String: PodUse])
-    /// A shutdown is announced, or with nil called off.
+    /// The host's available resources, and each pod's usage of the resource under pressure, by UID.
+    case resourcesMeasured(
+      [PressureSignal: AvailableResource], podUsage: [String: PodResourceUsage])
+    /// A shutdown request, or nil to cancel it.
     case shutdown(NodeShutdown?)
-    /// The host's manifests name these pods now.
+    /// The pods that the host's manifests currently define.
     case staticPods([StaticPod])
     case tick
-    /// The agent ends in order; the pods go on.
+    /// Stops the agent gracefully. The pods keep running.
     case stop
   }
 
   public enum Effect: Hashable, Sendable {
     case store(StoreEffect)
-    /// A `tick` is wanted, at this time at the latest.
+    /// Deliver a `tick` no later than this time.
     case wake(at: Instant)
-    case note(Note)
-    case notice(PodNotice)
+    case log(LogMessage)
+    case recordEvent(PodEventRecord)
     case stopped
   }
 
@@ -55,21 +56,21 @@ public struct HollowNode: Core, Sendable {
   private var agent: AgentCore?
   public private(set) var runtime: HollowRuntime
   public var host: HollowHost
-  /// Counts the agent's effects on the store, the disk and the host, through all its lives.
+  /// The number of the agent's effects on the store, the disk and the host, across all restarts.
   public private(set) var effectCount = 0
-  /// The agent is killed right behind the effect of this number.
-  public var fatalEffect: Int?
-  /// What survives the agent and the node's power: as files would.
-  private var disk: [String: KeptPod] = [:]
+  /// The agent is killed immediately after the effect with this number.
+  public var crashAfterEffect: Int?
+  /// The simulated disk, which survives agent restarts and power failures.
+  private var disk: [String: StoredPod] = [:]
   private var lease: Int64?
   public private(set) var hasSession = false
   private var shutdown: NodeShutdown?
-  /// The progress of the shutdown that stands, as the agent last told it.
+  /// The progress of the active shutdown, as last reported by the agent.
   public private(set) var shutdownProgress: NodeShutdown.Progress?
-  private var stocks: [PressureSignal: AvailableResource] = [:]
-  private var uses: [String: PodUse] = [:]
+  private var available: [PressureSignal: AvailableResource] = [:]
+  private var podUsage: [String: PodResourceUsage] = [:]
   private var agentWake: Instant?
-  private var askedFor: Instant?
+  private var requestedWake: Instant?
 
   public init(_ configuration: Configuration) {
     self.configuration = configuration
@@ -77,25 +78,25 @@ public struct HollowNode: Core, Sendable {
     host = HollowHost(settings: configuration.host, seed: ~configuration.seed)
   }
 
-  /// Uids of the pods that the node keeps, in order.
+  /// The sorted UIDs of the pods on the node's disk.
   public var podUIDs: [String] { disk.keys.sorted() }
 
-  /// What was last ordered for a pod; nil where nothing was.
-  public func orders(_ uid: String) -> DesiredPodState? { disk[uid]?.orders }
+  /// Returns a pod's last saved desired state, if any.
+  public func desiredState(_ uid: String) -> DesiredPodState? { disk[uid]?.desiredState }
 
   public var isAgentRunning: Bool { agent != nil }
 
-  /// The desired pod as the node keeps it; nil where it keeps none.
-  public func desired(_ uid: String) -> DesiredPodFile? { disk[uid]?.desired }
+  /// Returns a pod's saved spec, if any.
+  public func spec(_ uid: String) -> StoredPodSpec? { disk[uid]?.spec }
 
   public mutating func step(
     _ events: [Event], at moment: Moment, into effects: inout [Effect]
   ) {
-    for event in events { take(event, moment, &effects) }
+    for event in events { handle(event, moment, &effects) }
     wake(moment, into: &effects)
   }
 
-  private mutating func take(_ event: Event, _ moment: Moment, _ effects: inout [Effect]) {
+  private mutating func handle(_ event: Event, _ moment: Moment, _ effects: inout [Effect]) {
     switch event {
     case .start:
       precondition(agent == nil, "one agent per node")
@@ -103,43 +104,44 @@ public struct HollowNode: Core, Sendable {
       core.address = configuration.address
       core.entropy = configuration.seed
       agent = AgentCore(core)
-      feed([.nodeReport(report), .shutdown(shutdown), .start(inheritance())], moment, &effects)
+      deliver(
+        [.nodeReport(report), .shutdown(shutdown), .start(recoveredState())], moment, &effects)
     case .store(let event):
-      feed([.store(event)], moment, &effects)
-    case .measured(let stocks, let uses):
-      (self.stocks, self.uses) = (stocks, uses)
-      feed([.measured(stocks)], moment, &effects)
-    case .shutdown(let announcement):
-      if announcement != shutdown { (shutdown, shutdownProgress) = (announcement, nil) }
-      feed([.shutdown(announcement)], moment, &effects)
-    case .staticPods(let pods): feed([.staticPods(pods)], moment, &effects)
+      deliver([.store(event)], moment, &effects)
+    case .resourcesMeasured(let available, let podUsage):
+      (self.available, self.podUsage) = (available, podUsage)
+      deliver([.resourcesMeasured(available)], moment, &effects)
+    case .shutdown(let request):
+      if request != shutdown { (shutdown, shutdownProgress) = (request, nil) }
+      deliver([.shutdown(request)], moment, &effects)
+    case .staticPods(let pods): deliver([.staticPods(pods)], moment, &effects)
     case .tick:
-      askedFor = nil
+      requestedWake = nil
       var changes: [HollowRuntime.Change] = []
       runtime.advance(to: moment, into: &changes)
-      feed(changes.map(event(of:)) + host.answers(by: moment.instant), moment, &effects)
+      deliver(changes.map(event(of:)) + host.responses(by: moment.instant), moment, &effects)
       if let due = agentWake, due <= moment.instant {
         agentWake = nil
-        feed([.tick], moment, &effects)
+        deliver([.tick], moment, &effects)
       }
     case .stop:
-      feed([.stop], moment, &effects)
+      deliver([.stop], moment, &effects)
       killAgent()
     }
   }
 
-  // MARK: - Misfortunes
+  // MARK: - Fault injection
 
-  /// The agent is killed: what it was told and had not kept is lost; the pods go on. Answers to its
-  /// calls must not be given to its successor.
+  /// Kills the agent. Its unsaved state is lost, and the pods keep running. Responses to its calls
+  /// must not be delivered to the next agent.
   public mutating func killAgent() {
     agent = nil
     agentWake = nil
     hasSession = false
-    host.dropAnswers()
+    host.dropResponses()
   }
 
-  /// The node loses its power: the agent and everything that ran are gone.
+  /// Simulates a power failure, which stops the agent and all containers.
   public mutating func reboot() {
     killAgent()
     runtime.reboot()
@@ -147,91 +149,93 @@ public struct HollowNode: Core, Sendable {
     (shutdown, shutdownProgress) = (nil, nil)
   }
 
-  /// A pod's supervisor is killed.
+  /// Kills a pod's supervisor.
   public mutating func killSupervisor(
     of uid: String, at moment: Moment, into effects: inout [Effect]
   ) {
     var changes: [HollowRuntime.Change] = []
     runtime.killSupervisor(uid, into: &changes)
-    feed(changes.map(event(of:)), moment, &effects)
+    deliver(changes.map(event(of:)), moment, &effects)
     wake(moment, into: &effects)
   }
 
   // MARK: - Disk and runtime
 
-  private func inheritance() -> AgentCore.Inheritance {
-    AgentCore.Inheritance(lease: lease, pods: disk.keys.sorted().compactMap(kept))
+  private func recoveredState() -> AgentCore.RecoveredState {
+    AgentCore.RecoveredState(lease: lease, pods: disk.keys.sorted().compactMap(storedPod))
   }
 
-  private func kept(_ uid: String) -> KeptPod? {
+  private func storedPod(_ uid: String) -> StoredPod? {
     guard var pod = disk[uid] else { return nil }
-    pod.record = runtime.record(of: uid)
+    pod.observedState = runtime.observedState(of: uid)
     pod.isSupervised = runtime.isSupervised(uid)
     return pod
   }
 
-  /// Hands events to the agent and carries out what follows, until nothing does.
-  private mutating func feed(
+  /// Delivers events to the agent and executes its effects, until no more events result.
+  private mutating func deliver(
     _ events: [AgentCore.Event], _ moment: Moment, _ effects: inout [Effect]
   ) {
     var events = events
     while !events.isEmpty {
-      var following: [AgentCore.Effect] = []
-      agent?.step(events, at: moment, into: &following)
+      var agentEffects: [AgentCore.Effect] = []
+      agent?.step(events, at: moment, into: &agentEffects)
       events = []
-      for effect in following {
+      for effect in agentEffects {
         switch effect {
         case .store(let effect): effects.append(.store(effect))
-        case .runtime(let command): events += carryOut(command, moment)
-        case .supply(let uid, let command):
+        case .runtime(let command): events += execute(command, moment)
+        case .prerequisite(let uid, let command):
           host.perform(command, for: uid, at: moment)
-          events += host.answers(by: moment.instant)
-        case .volume(let name, let order):
-          host.perform(order, forVolume: name, at: moment)
-          events += host.answers(by: moment.instant)
-        case .notice(let notice): effects.append(.notice(notice))
+          events += host.responses(by: moment.instant)
+        case .volume(let name, let operation):
+          host.perform(operation, forVolume: name, at: moment)
+          events += host.responses(by: moment.instant)
+        case .recordEvent(let podEvent): effects.append(.recordEvent(podEvent))
         case .saveLease(let lease): self.lease = lease
-        case .markSession(let hasSession): self.hasSession = hasSession
-        case .markShutdown(_, let progress): shutdownProgress = progress
-        case .survey(let survey):
-          let asked = uses.filter { survey.pods[$0.key] != nil }
-          events.append(.surveyed(survey.signal, uses: asked, stocks: stocks))
+        case .sessionChanged(let hasSession): self.hasSession = hasSession
+        case .shutdownProgress(_, let progress): shutdownProgress = progress
+        case .scanUsage(let scan):
+          let scanned = podUsage.filter { scan.pods[$0.key] != nil }
+          events.append(.usageScanned(scan.signal, usage: scanned, available: available))
         case .wake(let due): agentWake = min(agentWake ?? due, due)
-        case .note(let note): effects.append(.note(note))
+        case .log(let entry): effects.append(.log(entry))
         case .stopped: effects.append(.stopped)
         }
-        guard effect.leavesTraces else { continue }
+        guard effect.isExternallyVisible else { continue }
         effectCount += 1
-        if effectCount == fatalEffect { return killAgent() }
+        if effectCount == crashAfterEffect { return killAgent() }
       }
     }
   }
 
-  private mutating func carryOut(
-    _ command: PodCommand, _ moment: Moment
+  private mutating func execute(
+    _ command: PodRuntimeCommand, _ moment: Moment
   ) -> [AgentCore.Event] {
     var changes: [HollowRuntime.Change] = []
-    var answer: PodEvent?
+    var response: PodRuntimeEvent?
     switch command {
-    case .keep(let uid, let desired):
-      disk[uid, default: KeptPod(uid: uid, desired: desired)].desired = desired
-      runtime.expect(HollowEnding(pod: desired.value), in: uid)
-      answer = kept(uid).map(PodEvent.kept)
-    case .order(let uid, let orders):
-      disk[uid]?.orders = orders
-      answer = .ordered(uid: uid, orders)
-      if let workers = agent?.workers(of: uid) { runtime.expectEnds(of: workers, in: uid) }
-      runtime.order(uid, orders, at: moment, into: &changes)
+    case .saveSpec(let uid, let spec):
+      disk[uid, default: StoredPod(uid: uid, spec: spec)].spec = spec
+      runtime.setExitPlan(HollowExitPlan(pod: spec.value), in: uid)
+      response = storedPod(uid).map(PodRuntimeEvent.specSaved)
+    case .saveDesiredState(let uid, let desiredState):
+      disk[uid]?.desiredState = desiredState
+      response = .desiredStateSaved(uid: uid, desiredState)
+      if let initContainers = agent?.runToCompletionContainers(of: uid) {
+        runtime.setRunToCompletion(of: initContainers, in: uid)
+      }
+      runtime.update(uid, desiredState, at: moment, into: &changes)
     case .startSupervisor(let uid):
-      runtime.start(uid, orders: disk[uid]?.orders, at: moment, into: &changes)
-    case .call(let call): answer = .called(call, runtime.answer(call))
-    case .forget(let uid):
+      runtime.start(uid, desiredState: disk[uid]?.desiredState, at: moment, into: &changes)
+    case .call(let call): response = .callCompleted(call, runtime.result(call))
+    case .removePod(let uid):
       disk[uid] = nil
-      runtime.forget(uid)
+      runtime.removePod(uid)
     }
-    // What starts or ends at once does so now.
+    // Run the starts and exits that have no delay.
     runtime.advance(to: moment, into: &changes)
-    return (answer.map { [.runtime($0)] } ?? []) + changes.map(event(of:))
+    return (response.map { [.runtime($0)] } ?? []) + changes.map(event(of:))
   }
 
   private func event(of change: HollowRuntime.Change) -> AgentCore.Event {
@@ -239,41 +243,43 @@ public struct HollowNode: Core, Sendable {
     case .observed(let uid):
       .runtime(
         .observed(
-          uid: uid, runtime.record(of: uid), isSupervised: runtime.isSupervised(uid)))
-    case .supervisorEnded(let uid, let end):
-      .runtime(.supervisorEnded(uid: uid, end))
+          uid: uid, runtime.observedState(of: uid), isSupervised: runtime.isSupervised(uid)))
+    case .supervisorExited(let uid, let exit):
+      .runtime(.supervisorExited(uid: uid, exit))
     }
   }
 
   private mutating func wake(_ moment: Moment, into effects: inout [Effect]) {
     let times = [agent == nil ? nil : agentWake, runtime.nextDue, host.nextDue].compactMap { $0 }
-    guard let first = times.min(), first != askedFor else { return }
-    askedFor = first
+    guard let first = times.min(), first != requestedWake else { return }
+    requestedWake = first
     effects.append(.wake(at: first))
   }
 
   private var report: NodeReport {
-    var facts = HostFacts(
+    var info = HostInfo(
       hostName: configuration.agent.node, processors: configuration.processors,
       memoryKibibytes: configuration.memoryKibibytes)
-    facts.storageKibibytes = 100 << 20
-    facts.runtimeVersion = "hollow://1"
+    info.storageKibibytes = 100 << 20
+    info.runtimeVersion = "hollow://1"
     var report = NodeReport(
-      node: configuration.agent.node, address: configuration.address, facts: facts,
+      node: configuration.agent.node, address: configuration.address, hostInfo: info,
       isolation: NodeReport.Isolation(
-        runtime: "hollow", cgroupMode: "none", keptLimits: ["cpu", "memory"]))
+        runtime: "hollow", cgroupMode: "none", enforcedLimits: ["cpu", "memory"]))
     report.port = configuration.port
     return report
   }
 }
 
 extension AgentCore.Effect {
-  /// Whether a kill behind it leaves another world than a kill before it.
-  fileprivate var leavesTraces: Bool {
+  /// Whether a crash after this effect leaves a different state than a crash before it.
+  fileprivate var isExternallyVisible: Bool {
     switch self {
     case .runtime(.call(let call)): call.purpose == .postStart || call.purpose == .preStop
-    case .runtime, .supply, .volume, .saveLease, .store(.call(_, .txn)): true
-    case .store, .notice, .markSession, .markShutdown, .survey, .wake, .note, .stopped: false
+    case .runtime, .prerequisite, .volume, .saveLease, .store(.call(_, .txn)): true
+    case .store, .recordEvent, .sessionChanged, .shutdownProgress, .scanUsage, .wake, .log,
+      .stopped:
+      false
     }
   }
 }

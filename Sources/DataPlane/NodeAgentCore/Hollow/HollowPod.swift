@@ -1,40 +1,41 @@
 import Base
 
-/// All that a hollow runtime has of one pod: its supervisor, its files and its processes.
+/// A hollow runtime's state for one pod: its supervisor, its files and its processes.
 struct HollowPod: Sendable {
   var supervision: PodSupervision?
-  /// The record as it was saved last.
-  var record: ObservedPodState?
-  /// The containers that the others wait for.
-  var workers: Set<String> = []
-  var ending: HollowEnding?
-  /// Each container's process, from its spawn to its sweep.
+  /// The last saved observed state.
+  var observedState: ObservedPodState?
+  /// The init containers that must complete before the others start.
+  var runToCompletionContainers: Set<String> = []
+  var exitPlan: HollowExitPlan?
+  /// Each container's process, from its spawn until its cleanup.
   var processes: [String: Process] = [:]
-  /// Each container's last end that somebody saw.
-  var notes: [String: ExitNote] = [:]
-  /// Each container's attempts in the order in which their programs began.
-  var begun: [String: [Int]] = [:]
+  /// Each container's last observed exit.
+  var exitRecords: [String: ExitRecord] = [:]
+  /// Each container's attempts, in the order in which their programs started.
+  var startedAttempts: [String: [Int]] = [:]
 
   struct Process: Sendable {
     let identity: ProcessIdentity
     let attempt: Int
     let isContainer: Bool
     var stage = Stage.spawning
-    /// The time at which its program began; nil until then.
-    var began: Instant?
-    /// The supervisor that made it was lost.
+    /// When its program started; nil until then.
+    var startedAt: Instant?
+    /// Whether the supervisor that created the process was lost.
     var isOrphan = false
   }
 
   enum Stage: Sendable {
-    case spawning, held, running, dead
+    case spawning, paused, running, dead
   }
 
-  /// A spawn ends with its supervisor, and so does a held process of the host.
+  /// Simulates the loss of the supervisor, which also kills spawning processes and paused host
+  /// processes.
   mutating func loseSupervisor() {
     supervision = nil
     for (name, process) in processes {
-      let survives = process.stage == .running || process.stage == .held && process.isContainer
+      let survives = process.stage == .running || process.stage == .paused && process.isContainer
       processes[name]?.isOrphan = true
       if !survives { processes[name]?.stage = .dead }
     }
@@ -45,15 +46,15 @@ struct HollowPod: Sendable {
     for name in processes.keys { processes[name]?.stage = .dead }
   }
 
-  /// The containers as a new supervisor finds them.
-  var findings: [String: PodSupervision.Finding] {
-    var found = processes.mapValues { _ in PodSupervision.Finding.remains }
-    for container in record?.containers ?? [] {
+  /// The state of the containers as a new supervisor recovers them.
+  var recoveredContainers: [String: PodSupervision.RecoveredContainer] {
+    var found = processes.mapValues { _ in PodSupervision.RecoveredContainer.needsCleanup }
+    for container in observedState?.containers ?? [] {
       let (name, recorded) = (container.name, container.running?.process)
       if let process = processes[name], process.identity == recorded, process.stage != .dead {
         found[name] = .alive
-      } else if let note = notes[name], note.process == recorded {
-        found[name] = .ended(note.end)
+      } else if let exitRecord = exitRecords[name], exitRecord.process == recorded {
+        found[name] = .exited(exitRecord.status)
       }
     }
     return found

@@ -4,9 +4,9 @@ import JSON
 /// A list of CNI plugins, each with the configuration that it gets for one pod (CNI specification
 /// 1.1, sections 1 to 3).
 public struct CNIChain: Equatable, Sendable {
-  /// ADD calls them in this order, DEL in the opposite one.
+  /// ADD calls them in this order, and DEL in reverse.
   public let plugins: [Plugin]
-  /// The folders of the plugins' programs, with colons between them.
+  /// The directories of the plugin executables, separated by colons.
   public let searchPath: String
   private let disablesCheck: Bool
   private let disablesGC: Bool
@@ -31,7 +31,7 @@ public struct CNIChain: Equatable, Sendable {
   }
 
   public struct Plugin: Equatable, Sendable {
-    /// The name of its program.
+    /// The name of the plugin's executable.
     public let type: String
     fileprivate var configuration: JSONObject
 
@@ -48,7 +48,7 @@ public struct CNIChain: Equatable, Sendable {
       input["runtimeConfig"] = nil
       input[CNIChain.validAttachmentsKey] = validSandboxIDs.map { ids in
         JSONValue.array(
-          ids.map { ["containerID": .string($0), "ifname": .string(PodLink.podEnd)] })
+          ids.map { ["containerID": .string($0), "ifname": .string(PodLink.defaultPodInterface)] })
       }
       return Bytes(JSONValue.object(input).text())
     }
@@ -61,15 +61,17 @@ public struct CNIChain: Equatable, Sendable {
       return Bytes(JSONValue.object(input).text())
     }
 
-    /// Hands the plugin those of the runtime's offers that it names as its capabilities.
-    fileprivate mutating func accept(_ offers: JSONObject) {
-      let taken = offers.members.filter { configuration["capabilities"]?[$0.name] == true }
+    /// Passes the plugin the runtime arguments for the capabilities that it declares.
+    fileprivate mutating func applyCapabilities(_ capabilityArguments: JSONObject) {
+      let supported = capabilityArguments.members.filter {
+        configuration["capabilities"]?[$0.name] == true
+      }
       configuration["capabilities"] = nil
-      if !taken.isEmpty { configuration["runtimeConfig"] = .object(JSONObject(taken)) }
+      if !supported.isEmpty { configuration["runtimeConfig"] = .object(JSONObject(supported)) }
     }
   }
 
-  /// Picks the file that counts among those of a configuration folder.
+  /// Selects the configuration file to use among the files of a directory.
   public static func chosenFile(among names: [String]) -> String? {
     names.filter { [".conflist", ".conf", ".json"].contains(where: $0.hasSuffix) }.min()
   }
@@ -89,9 +91,10 @@ public struct CNIChain: Equatable, Sendable {
       throw HostFailure(
         "the CNI configuration \(path) does not specify a network name: set \"name\"")
     }
-    var offers = JSONObject()
-    offers["ipRanges"] = .array(settings.families.map { [["subnet": .string("\($0.podRange)")]] })
-    if !ports.isEmpty { offers["portMappings"] = .array(ports.map(\.json)) }
+    var capabilityArguments = JSONObject()
+    capabilityArguments["ipRanges"] = .array(
+      settings.families.map { [["subnet": .string("\($0.podRange)")]] })
+    if !ports.isEmpty { capabilityArguments["portMappings"] = .array(ports.map(\.json)) }
     let entries = list["plugins"]?.array ?? [list]
     guard !entries.isEmpty else { throw HostFailure("\(path) does not list any plugins") }
     guard ports.isEmpty || entries.contains(where: { $0["capabilities"]?["portMappings"] == true })
@@ -101,7 +104,7 @@ public struct CNIChain: Equatable, Sendable {
           + "the portmap plugin")
     }
     if entries.contains(where: { $0["capabilities"]?["bandwidth"] == true }) {
-      offers["bandwidth"] = try bandwidth.capabilityArgument()
+      capabilityArguments["bandwidth"] = try bandwidth.capabilityArgument()
     }
     disablesCheck = list["disableCheck"] == true || list["disableCheck"] == "true"
     disablesGC = list["disableGC"] == true || list["disableGC"] == "true"
@@ -113,10 +116,10 @@ public struct CNIChain: Equatable, Sendable {
       }
       plugin.configuration["name"] = list["name"]
       plugin.configuration["cniVersion"] = Self.version(of: list)
-      plugin.accept(offers)
+      plugin.applyCapabilities(capabilityArguments)
       return plugin
     }
-    searchPath = settings.cniProgramFolders.joined(separator: ":")
+    searchPath = settings.cniProgramDirectories.joined(separator: ":")
   }
 
   /// Whether a plugin receives the pod's bandwidth limits.
@@ -130,8 +133,9 @@ public struct CNIChain: Equatable, Sendable {
       && !(command == .check && disablesCheck) && !(command == .collectGarbage && disablesGC)
   }
 
-  /// Returns the highest version that both the list and Keelson know (CNI §1, "Version
-  /// considerations"). Where there is none, the plugins judge the list's own.
+  /// Returns the highest version that both the list and Keelson support (CNI §1, "Version
+  /// considerations"). If there is none, it returns the list's own version, for the plugins to
+  /// validate.
   private static func version(of list: JSONValue) -> JSONValue? {
     let offered = (list["cniVersions"]?.array ?? []) + [list["cniVersion"] ?? .null]
     let known: [JSONValue] = ["1.1.0", "1.0.0", "0.4.0", "0.3.1", "0.3.0", "0.2.0", "0.1.0"]
@@ -151,13 +155,14 @@ public struct CNIChain: Equatable, Sendable {
       "K8S_POD_INFRA_CONTAINER_ID=\(id)", "K8S_POD_UID=\(pod.uid)",
     ]
     return common + [
-      "CNI_CONTAINERID=\(id)", "CNI_NETNS=\(namespace ?? "")", "CNI_IFNAME=\(PodLink.podEnd)",
+      "CNI_CONTAINERID=\(id)", "CNI_NETNS=\(namespace ?? "")",
+      "CNI_IFNAME=\(PodLink.defaultPodInterface)",
       "CNI_ARGS=" + arguments.joined(separator: ";"),
     ]
   }
 
-  /// Reads the error that a failed plugin printed; nil where it printed something else.
-  public static func complaint(in output: Bytes) -> String? {
+  /// Parses the error that a failed plugin printed. Returns nil for any other output.
+  public static func errorMessage(in output: Bytes) -> String? {
     guard let error = try? JSONValue(parsing: output) else { return nil }
     let parts = ["msg", "details"].compactMap { error[$0]?.string }.filter { !$0.isEmpty }
     return parts.isEmpty ? nil : parts.joined(separator: "; ")
@@ -170,7 +175,7 @@ public struct CNIChain: Equatable, Sendable {
     ]
   }
 
-  init(file: FileReader) throws(PodFileError) {
+  init(file: StateFileReader) throws(PodFileError) {
     searchPath = try file["path"].string()
     // Earlier releases did not record whether the configuration allows CHECK.
     disablesCheck = file.value["disableCheck"] != false

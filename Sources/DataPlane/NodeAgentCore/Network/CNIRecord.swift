@@ -1,7 +1,7 @@
 public import Base
 import JSON
 
-/// What Keelson's CNI plugin stores for one attachment, so that DEL and GC can undo ADD.
+/// The state that Keelson's CNI plugin stores for one attachment, so that DEL and GC can undo ADD.
 public struct CNIRecord: Equatable, Sendable {
   public let attachment: CNIRequest.Attachment
   /// The host's end of the container's veth pair.
@@ -28,7 +28,7 @@ public struct CNIRecord: Equatable, Sendable {
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
-    let file = try FileReader(bytes, format: Self.format)
+    let file = try StateFileReader(bytes, format: Self.format)
     let attachment = CNIRequest.Attachment(
       containerID: try file["containerID"].string(), interfaceName: try file["ifname"].string())
     let name = try file["link"].string()

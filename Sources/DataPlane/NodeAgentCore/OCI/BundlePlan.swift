@@ -2,14 +2,14 @@ import Base
 import ImageStoreCore
 public import JSON
 
-/// Decides a container's config.json (OCI runtime specification 1.0.2) from what the pod asks for
-/// and what was found on the host.
+/// Computes a container's config.json (OCI runtime specification 1.0.2) from the pod's spec and the
+/// host's properties.
 public struct BundlePlan: Sendable {
   private let spec: ContainerSpec
   private let container: OCIContainer
   private let sandbox: Sandbox
   private let host: ContainerHost
-  public var quality = PodResources.Quality.bestEffort
+  public var qosClass = PodResources.QoSClass.bestEffort
   public var accounts = ImageAccounts()
   public var seccomp: SeccompProfile?
   public var volumes: [BindMount] = []
@@ -17,10 +17,10 @@ public struct BundlePlan: Sendable {
   public var devices: [ContainerHost.Device] = []
   /// The mounts that were prepared for `imageVolumes`.
   public var imageMounts: [BindMount] = []
-  /// The file of a process namespace to join; nil for a new one, or for the host's.
+  /// The path of a PID namespace to join; nil for a new one, or for the host's.
   public var processNamespace: String?
 
-  private static let usualPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+  private static let defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
   public init(_ spec: ContainerSpec, in sandbox: Sandbox, on host: ContainerHost) {
     guard let container = spec.oci else { preconditionFailure("a host's process has no bundle") }
@@ -30,8 +30,8 @@ public struct BundlePlan: Sendable {
     self.host = host
   }
 
-  /// The image's `VOLUME` paths that need a mount: those that are in none of the pod's `volumes`.
-  /// The root and the kernel's directories are left out. Parents come first.
+  /// The image's `VOLUME` paths that need a mount, because none of the pod's `volumes` covers them.
+  /// The root and the kernel's directories are omitted. Parents come first.
   public var imageVolumes: [String] {
     let paths = container.image.volumes.compactMap { path -> String? in
       let parts = VolumePath.parts(path)
@@ -43,7 +43,8 @@ public struct BundlePlan: Sendable {
     return Set(paths.map { ExactString($0) }).sorted().map(\.string)
   }
 
-  /// Throws where the image lacks its user, or the host what the container must be confined by.
+  /// Returns the process settings. Throws if the user is not in the image, or if the host cannot
+  /// enforce the container's confinement.
   public func process() throws(HostFailure) -> ContainerProcess {
     let security = container.security
     var user = try accounts.user(for: security, imageUser: container.image.user)
@@ -60,50 +61,53 @@ public struct BundlePlan: Sendable {
     }
     // The Pod Security level `restricted` allows any Localhost profile, but not this capability.
     if security.seccomp == .localhost(SeccompProfile.buildsName),
-      sandbox.users == nil || !security.capabilities.holds("SETUID")
+      sandbox.users == nil || !security.capabilities.has("SETUID")
     {
       let missing =
         sandbox.users == nil
         ? "hostUsers: false in the pod spec" : "SETUID in securityContext.capabilities.add"
       throw HostFailure("the seccomp profile \(SeccompProfile.buildsName) requires \(missing)")
     }
-    let usual = [
-      EnvironmentVariable("PATH", Self.usualPath),
+    let defaults = [
+      EnvironmentVariable("PATH", Self.defaultPath),
       EnvironmentVariable("HOME", accounts.home(of: user)),
     ]
-    let missing = usual.filter { usual in !spec.environment.contains { $0.name == usual.name } }
-    let folder = spec.workingFolder ?? "/"
+    let missing = defaults.filter { variable in
+      !spec.environment.contains { $0.name == variable.name }
+    }
+    let directory = spec.workingDirectory ?? "/"
     return ContainerProcess(
       user: user, environment: (spec.environment + missing).map { "\($0.name)=\($0.value)" },
-      folder: folder.hasPrefix(bytes: "/") ? folder : "/" + folder,
+      directory: directory.hasPrefix(bytes: "/") ? directory : "/" + directory,
       capabilities: security.capabilities.intersection(host.capabilities),
       forbidsNewPrivileges: security.forbidsNewPrivileges,
       oomScore: host.oomScore(
-        quality,
+        qosClass,
         requestedBytes: (container.resources.requests.memoryBytes ?? 0)
           &+ container.sharedMemoryBytes),
       appArmorProfile: try host.modules.label(for: security), hasSeccompFilter: seccomp != nil,
-      hasOwnUsers: sandbox.users != nil, addedGroups: added)
+      hasUserNamespace: sandbox.users != nil, addedGroups: added)
   }
 
-  /// The whole document. It names no host name, which would rename the pod's shared one.
+  /// Returns the complete config.json. It sets no host name, which would change the pod's shared
+  /// one.
   public func configuration(_ process: ContainerProcess, root: String, cgroup: String) -> JSONValue
   {
     let security = container.security
     let mounts = ContainerMounts(
       volumes: volumes, ofImage: imageMounts, sandbox: sandbox, security: security)
     let mapping = sandbox.users.map { users -> JSONValue in
-      [["containerID": 0, "hostID": .whole(users.firstHostID), "size": .whole(users.count)]]
+      [["containerID": 0, "hostID": .integer(users.firstHostID), "size": .integer(users.count)]]
     }
     var resources = CgroupValues(container.resources)
-      .members(host.cgroups, countsSwap: host.countsSwap)
-    // The runtime itself allows /dev/null and the few others that every program expects.
+      .members(host.cgroups, hasSwapAccounting: host.hasSwapAccounting)
+    // The runtime itself allows /dev/null and the other standard devices.
     resources["devices"] = .array(
       [["allow": .bool(security.isPrivileged), "access": "rwm"]]
         + (security.isPrivileged ? [] : devices.map(\.rule)))
     let paths = Set(devices.map(\.path))
     let hostDevices = security.isPrivileged ? host.devices.filter { !paths.contains($0.path) } : []
-    let linux = JSONValue.present([
+    let linux = JSONValue.compactObject([
       "namespaces": namespaces, "uidMappings": mapping, "gidMappings": mapping,
       "cgroupsPath": .string(cgroup), "resources": .object(resources),
       "devices": .array((hostDevices + devices).map(\.json)),
@@ -112,7 +116,7 @@ public struct BundlePlan: Sendable {
       "rootfsPropagation": mounts.rootPropagation.map { .string($0) },
       "seccomp": seccomp?.json(architecture: host.architecture, capabilities: process.capabilities),
     ])
-    return .present([
+    return .compactObject([
       "ociVersion": "1.0.2",
       "process": process.json(spec.arguments, isTerminal: container.console.isTerminal),
       "root": ["path": .string(root), "readonly": .bool(security.isRootReadOnly)],
@@ -121,17 +125,19 @@ public struct BundlePlan: Sendable {
     ])
   }
 
-  /// A namespace with a path is joined, one without is made, and one that is left out is the
-  /// host's.
+  /// A namespace with a path is joined, one without is created, and an omitted one is shared with
+  /// the host.
   private var namespaces: JSONValue {
-    let pinned = [
+    let shared = [
       ("user", sandbox.users?.path), ("network", sandbox.network), ("ipc", sandbox.ipc),
       ("uts", sandbox.uts),
     ]
-    var all = pinned.filter { $0.1 != nil } + [("mount", nil)]
+    var all = shared.filter { $0.1 != nil } + [("mount", nil)]
     if sandbox.processes != .host { all.append(("pid", processNamespace)) }
     if host.cgroups == .v2, !container.security.isPrivileged { all.append(("cgroup", nil)) }
     return .array(
-      all.map { type, path in .present(["type": .string(type), "path": path.map { .string($0) }]) })
+      all.map { type, path in
+        .compactObject(["type": .string(type), "path": path.map { .string($0) }])
+      })
   }
 }

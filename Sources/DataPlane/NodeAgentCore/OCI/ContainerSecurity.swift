@@ -3,19 +3,19 @@ import JSON
 /// A container's `securityContext`, merged with its pod's.
 public struct ContainerSecurity: Hashable, Sendable {
   public var isPrivileged = false
-  /// Nil leaves the choice to the image.
+  /// If nil, the image's user applies.
   var user: UInt32?
   var group: UInt32?
   /// `fsGroup` and `supplementalGroups`.
   var otherGroups: [UInt32] = []
-  /// The user also joins the groups in which the image's /etc/group lists it.
+  /// Whether the user also gets the groups that list it in the image's /etc/group.
   var mergesImageGroups = true
-  var refusesRoot = false
-  /// The capabilities that it asks for; it gets those that the host has too.
-  var capabilities = Capabilities.usual
+  var runsAsNonRoot = false
+  /// The requested capabilities. The container gets only those that the host has too.
+  var capabilities = Capabilities.containerDefault
   var forbidsNewPrivileges = false
   public var isRootReadOnly = false
-  /// The files of /proc and /sys that tell of the host, or change it, are hidden or read-only.
+  /// Whether the files in /proc and /sys that expose or change the host are masked or read-only.
   var masksKernelFiles = true
   public var seccomp = Profile.unconfined
   var appArmor = Profile.unconfined
@@ -31,10 +31,9 @@ public struct ContainerSecurity: Hashable, Sendable {
 
   public init() {}
 
-  /// The reason why `runAsNonRoot` forbids a start with an image of this user, as the kubelet words
-  /// it; nil where it does not.
-  func refusal(imageUser: String) -> String? {
-    guard refusesRoot else { return nil }
+  /// Returns the kubelet's message if `runAsNonRoot` forbids an image with this user, or else nil.
+  func nonRootViolation(imageUser: String) -> String? {
+    guard runsAsNonRoot else { return nil }
     if let user { return user == 0 ? "container's runAsUser breaks non-root policy" : nil }
     let name = imageUser.prefix { $0 != ":" }
     guard let number = name.isEmpty ? 0 : ImageAccounts.number(name) else {
@@ -45,28 +44,29 @@ public struct ContainerSecurity: Hashable, Sendable {
   }
 }
 
-// MARK: - In a pod's orders
+// MARK: - State file encoding
 
 extension ContainerSecurity {
   var json: JSONValue {
-    .present([
-      "privileged": .bool(isPrivileged), "user": user.map { .whole($0) },
-      "group": group.map { .whole($0) }, "otherGroups": .array(otherGroups.map { .whole($0) }),
-      "mergesImageGroups": .bool(mergesImageGroups), "refusesRoot": .bool(refusesRoot),
-      "capabilities": .whole(capabilities.rawValue), "noNewPrivileges": .bool(forbidsNewPrivileges),
+    .compactObject([
+      "privileged": .bool(isPrivileged), "user": user.map { .integer($0) },
+      "group": group.map { .integer($0) }, "otherGroups": .array(otherGroups.map { .integer($0) }),
+      "mergesImageGroups": .bool(mergesImageGroups), "refusesRoot": .bool(runsAsNonRoot),
+      "capabilities": .integer(capabilities.rawValue),
+      "noNewPrivileges": .bool(forbidsNewPrivileges),
       "readOnlyRoot": .bool(isRootReadOnly), "masked": .bool(masksKernelFiles),
       "seccomp": .string(seccomp.text), "appArmor": .string(appArmor.text),
       "seLinux": .bool(hasSELinuxOptions),
     ])
   }
 
-  init(_ file: FileReader) throws(PodFileError) {
+  init(_ file: StateFileReader) throws(PodFileError) {
     isPrivileged = try file["privileged"].bool()
     user = try file.optional("user")?.integer()
     group = try file.optional("group")?.integer()
     otherGroups = try file["otherGroups"].accountIDs()
     mergesImageGroups = try file["mergesImageGroups"].bool()
-    refusesRoot = try file["refusesRoot"].bool()
+    runsAsNonRoot = try file["refusesRoot"].bool()
     capabilities = Capabilities(rawValue: try file["capabilities"].integer())
     forbidsNewPrivileges = try file["noNewPrivileges"].bool()
     isRootReadOnly = try file["readOnlyRoot"].bool()
@@ -88,7 +88,7 @@ extension ContainerSecurity.Profile {
     }
   }
 
-  fileprivate init(_ name: String, in file: FileReader) throws(PodFileError) {
+  fileprivate init(_ name: String, in file: StateFileReader) throws(PodFileError) {
     let text = try file[name].string()
     let local = String(decoding: text.utf8.dropFirst(Self.localPrefix.count), as: UTF8.self)
     let forms: [Self] = [.unconfined, .runtimeDefault, .localhost(local)]

@@ -2,8 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// The node service of a registered CSI driver. It makes the requests of the CSI specification 1.x
-/// as the kubelet makes them.
+/// The node service of a registered CSI driver. It builds the same CSI 1.x requests as the kubelet.
 public struct CSIDriver: Hashable, Sendable {
   public let name: String
   /// The path of the driver's socket on the host.
@@ -30,7 +29,9 @@ public struct CSIDriver: Hashable, Sendable {
     topology = try info.message(3).map(1)
     var known: Set<Capability> = []
     for entry in try capabilities.messages(1) {
-      if let one = Capability(rawValue: try entry.message(1).number(1)) { known.insert(one) }
+      if let capability = Capability(rawValue: try entry.message(1).number(1)) {
+        known.insert(capability)
+      }
     }
     self.capabilities = known
     guard NodeKeys.isValidName(name.lowercased()), name.utf8.count <= 63 else {
@@ -44,7 +45,7 @@ public struct CSIDriver: Hashable, Sendable {
   /// The driver's entry in the node's report.
   var json: JSONValue {
     [
-      "name": .string(name), "nodeID": .string(nodeID), "volumesMax": .whole(volumesMax),
+      "name": .string(name), "nodeID": .string(nodeID), "volumesMax": .integer(volumesMax),
       "topology": StringMap(topology).value,
     ]
   }
@@ -73,7 +74,7 @@ public struct CSIDriver: Hashable, Sendable {
 
   public func publish(
     _ volume: CSIVolume, _ mount: MountRequest, secrets: [String: String],
-    tokens: [TokenRequest: AccountToken]
+    tokens: [PodTokenRequest: IssuedToken]
   ) -> PluginCall {
     var (context, secrets) = (volume.context, secrets)
     for (key, value) in volume.entry(for: tokens) {

@@ -3,22 +3,24 @@ import JSON
 import Objects
 
 extension ContainerTraits {
-  /// Reads what a core/v1 Container says beside its command. Nobody asks hollow containers.
-  init(_ reader: PodReader, for reading: PodReading, containerCount: Int = 1) throws(PodError) {
+  /// Reads the probes and hooks of a core/v1 Container. Hollow containers have none.
+  init(_ reader: PodReader, for decodingContext: PodDecodingContext, containerCount: Int = 1)
+    throws(PodError)
+  {
     image = try reader["image"].text() ?? ""
-    if reading.isHollow { return }
+    if decodingContext.isHollow { return }
     var commands: [String: [String]] = [:]
     do throws(PodError) {
       commands = try reader.probeCommands(containerCount: containerCount)
     } catch {
-      // `ContainerRecipe` reports the error for this container alone.
-      guard reading.runtime == .containers else { throw error }
+      // `ContainerTemplate` reports the error for this container alone.
+      guard decodingContext.runtime == .containers else { throw error }
     }
     startup = try reader.probe("startupProbe", commands)
     readiness = try reader.probe("readinessProbe", commands)
     do throws(PodError) {
       liveness = try reader.probe("livenessProbe", commands)
-    } catch  where reading.runtime == .containers {
+    } catch  where decodingContext.runtime == .containers {
       livenessError = error.message(of: .containers)
     }
     let lifecycle = reader["lifecycle"]
@@ -28,12 +30,12 @@ extension ContainerTraits {
 }
 
 extension PodReader {
-  /// Zero, or nothing, is the default, as the API server has it.
+  /// Reads a probe. Zero or a missing value selects the default, as in the API server.
   fileprivate func probe(_ name: String, _ commands: [String: [String]]) throws(PodError) -> Probe?
   {
     guard let reader = self[name].ifPresent else { return nil }
     guard let action = try action(name, of: self) else {
-      throw .notHonoured(fields: [reader.path])
+      throw .unsupported(fields: [reader.path])
     }
     var probe = Probe(commands[name].map(ContainerAction.exec) ?? action)
     func set(_ field: WritableKeyPath<Probe, Int>, _ name: String) throws(PodError) {
@@ -71,7 +73,8 @@ extension PodReader {
     return commands
   }
 
-  /// The handler below a member; nil if there is no such member. `container` names its ports.
+  /// Reads the handler in a member, or returns nil if the member is missing. `container` resolves
+  /// named ports.
   fileprivate func action(
     _ name: String, of container: PodReader
   ) throws(PodError) -> ContainerAction? {
@@ -91,7 +94,7 @@ extension PodReader {
     if let sleep = reader["sleep"].ifPresent {
       return .sleep(seconds: try sleep["seconds"].seconds() ?? 0)
     }
-    throw .notHonoured(fields: [reader.path])
+    throw .unsupported(fields: [reader.path])
   }
 
   private func httpGet(of container: PodReader) throws(PodError) -> ContainerAction.HTTPGet {
@@ -107,7 +110,7 @@ extension PodReader {
     return get
   }
 
-  /// Percent-encodes spaces and all that is no ASCII, as Go does with the kubelet's URLs.
+  /// Percent-encodes spaces and non-ASCII bytes, as Go does for the kubelet's URLs.
   private static func escaped(_ path: String) -> String {
     path.utf8.map { byte in
       guard !(0x21...0x7E).contains(byte) else { return String(Unicode.Scalar(byte)) }
@@ -115,11 +118,11 @@ extension PodReader {
     }.joined()
   }
 
-  /// A number, or the name of one of the container's ports.
+  /// Reads a port number, or resolves the name of a container port.
   private func port(of container: PodReader) throws(PodError) -> Int {
-    let wanted = self["port"].ifPresent?.value
-    var number = wanted?.int64 ?? wanted?.string.flatMap { Int64($0) }
-    if number == nil, let name = wanted?.string {
+    let portValue = self["port"].ifPresent?.value
+    var number = portValue?.int64 ?? portValue?.string.flatMap { Int64($0) }
+    if number == nil, let name = portValue?.string {
       number =
         CoreV1.Container(value: container.value).ports.first { $0.name == name && !name.isEmpty }?
         .containerPort

@@ -1,20 +1,20 @@
-/// Why a desired value cannot be run on this node; the text goes into the pod's status.
+/// Why a pod's spec cannot run on this node. The message appears in the pod's status.
 public indirect enum PodError: Error, Equatable, Sendable {
   case notJSON(String)
   case missing(field: String)
   case invalid(field: String, expected: String)
-  /// The uid in the object is not the one in its key.
+  /// The UID in the object differs from the one in its key.
   case uidMismatch(key: String, object: String)
-  /// The pod asks for what its runtime cannot give it.
-  case notHonoured(fields: [String])
-  /// Something that the pod needs is not there; it may still come.
-  case absent(String)
+  /// The pod uses fields that its runtime does not support.
+  case unsupported(fields: [String])
+  /// Something that the pod needs is unavailable, but may become available later.
+  case unavailable(String)
   /// The pod would run as a host process, which is not allowed for this reason.
   case hostProcessForbidden(reason: String)
 
   public var message: String { message(of: .process) }
 
-  /// The text for a pod of this class.
+  /// Returns the message for a pod of this runtime class.
   func message(of runtime: RuntimeClass) -> String {
     switch self {
     case .notJSON(let text): "invalid JSON: \(text)"
@@ -25,13 +25,13 @@ public indirect enum PodError: Error, Equatable, Sendable {
     case .invalid(let field, let expected): "\(field): expected \(expected)"
     case .uidMismatch(let key, let object):
       "metadata.uid is \(object), but the UID in the store key is \(key)"
-    case .absent(let text): text
+    case .unavailable(let text): text
     case .hostProcessForbidden(let reason):
       "the pod cannot run directly on the host, without a container, because \(reason); "
         + "use a container image and a node that runs containers"
-    case .notHonoured(let fields) where runtime == .containers:
+    case .unsupported(let fields) where runtime == .containers:
       "this node does not support \(fields.joined(separator: ", "))"
-    case .notHonoured(let fields):
+    case .unsupported(let fields):
       "this node runs pods directly on the host, without a container, and does not support "
         + "\(fields.joined(separator: ", "))"
     }

@@ -3,9 +3,9 @@ import Objects
 
 /// The two ways in which a node runs a pod.
 public enum RuntimeClass: String, Sendable {
-  /// OCI containers, made of images.
+  /// OCI containers, created from images.
   case containers
-  /// Commands of the host, without isolation.
+  /// Host commands, without isolation.
   case process
 
   /// The class that a pod selects with a RuntimeClass or with the image `none`; nil for the node's
@@ -42,8 +42,10 @@ public enum RuntimeClass: String, Sendable {
   }
 
   /// Throws if the node or the pod's namespace does not allow it to run as a host process.
-  static func checkHostProcess(_ pod: JSONValue, for reading: PodReading) throws(PodError) {
-    guard reading.allowsHostProcesses else {
+  static func checkHostProcess(_ pod: JSONValue, for decodingContext: PodDecodingContext)
+    throws(PodError)
+  {
+    guard decodingContext.allowsHostProcesses else {
       throw .hostProcessForbidden(reason: "this node has --host-processes=off")
     }
     if let level = pod["podSecurity"]?.string {

@@ -1,8 +1,8 @@
 import JSON
 import NetworkModel
 
-/// The variables by which a container finds Services without DNS, those of Docker's links included.
-/// `ServiceLinks` describes their source.
+/// The environment variables with which a container finds Services without DNS, including those of
+/// Docker links. `ServiceLinks` describes their source.
 enum ServiceVariables {
   private struct Port {
     let number: Int64
@@ -10,8 +10,8 @@ enum ServiceVariables {
     let name: String
   }
 
-  static func of(_ desired: JSONValue) -> [EnvironmentVariable] {
-    (desired[ServiceLinks.member]?.object?.members ?? []).flatMap {
+  static func of(_ pod: JSONValue) -> [EnvironmentVariable] {
+    (pod[ServiceLinks.member]?.object?.members ?? []).flatMap {
       service -> [EnvironmentVariable] in
       guard let address = service.value[0]?.string else { return [] }
       let ports = (service.value.array ?? []).compactMap { port -> Port? in

@@ -20,7 +20,7 @@ struct VariableExpansion {
     bytesMax = min(Self.containerBytesMax, Self.podBytesMax / max(1, containerCount))
   }
 
-  /// Takes variables that have been counted before.
+  /// Starts with variables that have already been counted against the limit.
   init(_ known: [EnvironmentVariable], containerCount: Int = 1) {
     self.init(containerCount: containerCount)
     variables = known
@@ -36,7 +36,7 @@ struct VariableExpansion {
   }
 
   /// Keeps only the last definition of each name.
-  mutating func removeRepeats() {
+  mutating func removeDuplicates() {
     var seen: Set<String> = []
     variables = variables.reversed().filter { seen.insert($0.name).inserted }.reversed()
   }
@@ -51,19 +51,20 @@ struct VariableExpansion {
         + "container: mount large values as a volume")
   }
 
-  /// Expands and counts the words of a command.
-  mutating func expand(all words: [String], field: String) throws(PodError) -> [String] {
+  /// Expands the arguments of a command, and counts them against the limit.
+  mutating func expand(all arguments: [String], field: String) throws(PodError) -> [String] {
     var expanded: [String] = []
-    for word in words {
-      let text = try expand(word, field: field)
+    for argument in arguments {
+      let text = try expand(argument, field: field)
       try count(bytes: text.utf8.count, field: field)
       expanded.append(text)
     }
     return expanded
   }
 
-  /// Expands as core/v1 Container.command defines it: an unknown reference stays unchanged, and
-  /// `$$` is one `$`. `onEmpty` gets each name that is unknown or has an empty value.
+  /// Expands references as defined for core/v1 Container.command: an unknown reference stays
+  /// unchanged, and `$$` is one `$`. `onEmpty` receives each name that is unknown or has an empty
+  /// value.
   func expand(
     _ text: String, field: String, onEmpty: (String) -> Void = { _ in }
   ) throws(PodError) -> String {

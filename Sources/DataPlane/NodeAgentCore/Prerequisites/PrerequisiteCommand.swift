@@ -1,27 +1,27 @@
 public import ImageStoreCore
 
-/// Asks a node for something that a pod's containers need, or to take it back. Each command is
-/// answered once, and may be repeated after a crash at any point of it.
+/// A request to provide or remove something that a pod's containers need. Each command gets exactly
+/// one result, and may be repeated after a crash at any point.
 public indirect enum PrerequisiteCommand: Hashable, Sendable {
-  /// A pod has at most one of these under way.
+  /// A pod has at most one of these in progress.
   case host(HostStep)
   case image(container: String, ImageRequest)
-  case token(TokenRequest)
+  case token(PodTokenRequest)
   case mount(MountRequest)
   case measure(MountRequest)
   case devices(DeviceRequest)
-  case files(container: String, [EnvironmentFile])
+  case files(container: String, [VolumeEnvironmentFile])
 }
 
-/// One piece of work on the host, in the order of a pod's life.
+/// One operation on the host, in the order of a pod's lifecycle.
 public enum HostStep: Hashable, Sendable {
-  case makeSandbox(SandboxSpec)
+  case createSandbox(SandboxSpec)
   case attachNetwork(SandboxSpec, Sandbox)
   case writeVolumes(VolumeContents, Sandbox)
-  case measureStorage(StorageLimits)
+  case measureStorage(EphemeralStorageLimits)
   case remove(Part)
 
-  /// The parts of a pod on its host, in the order of their removal.
+  /// The resources of a pod on its host, in the order of their removal.
   public enum Part: CaseIterable, Sendable {
     case containers
     case network
@@ -29,26 +29,26 @@ public enum HostStep: Hashable, Sendable {
     case sandbox
   }
 
-  public enum Answer: Hashable, Sendable {
+  public enum Outcome: Hashable, Sendable {
     case done
-    /// The volumes are written, and there is something to tell of signals.
+    /// The volumes are written, and change signals were sent or failed.
     case signalled([ChangeSignal.Outcome])
     case sandbox(Sandbox)
     case addresses([String])
-    /// The pod uses more storage than it may; the text says where.
-    case excess(String)
+    /// The pod exceeds a storage limit. The value is the eviction message.
+    case storageLimitExceeded(String)
     case failed(HostFailure)
   }
 }
 
-/// The answer to a `PrerequisiteCommand`, or news of it.
+/// The result or progress of a `PrerequisiteCommand`.
 public indirect enum PrerequisiteEvent: Hashable, Sendable {
-  case host(HostStep.Answer)
+  case host(HostStep.Outcome)
   case pulling(container: String, ImageRequest, PullProgress)
   case image(container: String, ImageRequest, ImageOutcome)
-  case token(TokenRequest, Result<AccountToken, HostFailure>)
+  case token(PodTokenRequest, Result<IssuedToken, HostFailure>)
   case mounted(MountRequest, failure: HostFailure?)
   case measured(MountRequest, VolumeStats?)
   case devices(container: String, Result<ContainerEdits, HostFailure>)
-  case files(container: String, Result<EnvironmentFile.Contents, HostFailure>)
+  case files(container: String, Result<VolumeEnvironmentFile.Contents, HostFailure>)
 }

@@ -1,194 +1,197 @@
 import Base
 
-/// Whether a container that runs has started, is ready, or must be restarted: what the kubelet's
-/// prober decides, as a value. It asks questions and is told the answers.
+/// The state machine that decides whether a running container has started, is ready, or must be
+/// restarted, like the kubelet's prober. It schedules checks and receives their results.
 ///
-///     held at its gate --> begun --> steady ----------------\
-///                            \--> postStart --> startup -----+--> readiness --> ready
-///                                                    \--------> liveness --> failing
+///     paused --> executing --> stable -----------------------\
+///                     \--> postStart --> startup -------------+--> readiness --> ready
+///                                             \----------------> liveness --> failing
 ///
-/// Kubernetes counts a container without a readiness probe as ready as soon as it runs, so that one
-/// that fails at once is ready for a moment each time. Here it counts once its program has run for
-/// `steadyAfter` and has come to wait for something; a program that never waits, after a second.
-/// A container that is all at rest need not wait. One that ended soon after its start must outlast
-/// that run first. Only for `kubectl run -i` does Kubernetes' rule hold.
+/// Kubernetes treats a container without a readiness probe as ready as soon as it runs, so one that
+/// crashes immediately is briefly ready each time. Here it is ready once its program has run for
+/// `stableAfter` and is sleeping, or after one second if it never sleeps. A completely idle
+/// container is ready without that delay. A container that exited soon after its last start must
+/// first outlast that run. Kubernetes' rule applies only to `kubectl run -i`.
 struct ContainerHealth: Equatable, Sendable {
   let attempt: Int
   let process: ProcessIdentity
   private let startedAt: Instant
-  private let needed: Duration
-  /// Coming to rest is enough for it, so it is looked at often while it is young.
-  private let mayRest: Bool
-  private var sight = Sight.unseen
-  private var nextLook: Instant?
-  private var postStart: Once
+  private let requiredRunTime: Duration
+  /// Whether being idle makes the container stable, in which case it is inspected often right after
+  /// its start.
+  private let isStableWhenIdle: Bool
+  private var stage = Stage.unknown
+  private var nextInspection: Instant?
+  private var postStart: HookState
   private var startup: ProbeState?
   private var readiness: ProbeState?
   private var liveness: ProbeState?
-  /// An earlier life of the agent has started it, and knew more of it.
+  /// Whether a previous agent started the container, and may have had probe results for it.
   private var isAdopted = false
   /// The container or its pod is terminating, so only the readiness probe runs.
   var isTerminating = false
 
-  static let steadyAfter = Duration.milliseconds(150)
-  /// A program that only computes is taken for steady after this time.
-  private static let busyPatience = Duration.seconds(1)
-  private static let lookInterval = Duration.milliseconds(20)
-  /// A run below this ended "soon after its start".
+  static let stableAfter = Duration.milliseconds(150)
+  /// A program that never sleeps counts as stable after this time.
+  private static let busyStableAfter = Duration.seconds(1)
+  private static let inspectionInterval = Duration.milliseconds(20)
+  /// A run shorter than this counts as an early exit.
   private static let shortRun = Duration.seconds(5)
 
-  private enum Sight: Equatable, Sendable {
-    case unseen
-    /// The process exists and has not begun with its program.
-    case held
-    case begun(Instant)
-    case steady
-    case gone
+  private enum Stage: Equatable, Sendable {
+    case unknown
+    /// The process exists, but has not executed its program yet.
+    case paused
+    case executing(Instant)
+    case stable
+    case exited
   }
 
-  private enum Once: Hashable, Sendable {
-    case nothing
-    case wanted
-    case asked
+  private enum HookState: Hashable, Sendable {
+    case absent
+    case pending
+    case running
     case done
     case failed
   }
 
-  typealias Question = ContainerCall.Purpose
+  typealias Check = ContainerCall.Purpose
 
-  /// `ran`: how long it has been running when this agent first sees it.
+  /// `runTime` is how long the container has been running when this agent first sees it.
   init(
-    _ running: RunningProcess, traits: ContainerTraits, previous: ContainerExit?, ran: Duration,
+    _ running: RunningProcess, traits: ContainerTraits, previous: ContainerExit?, runTime: Duration,
     now: Instant
   ) {
     attempt = running.attempt
     process = running.process
-    startedAt = now + (.zero - ran)
+    startedAt = now + (.zero - runTime)
     let last = Duration.milliseconds(previous?.ranMilliseconds ?? 0)
     let isRestart = previous.map { $0.reason != .nodeShutdown && $0.reason != .unknown } ?? false
-    needed = Self.steadyAfter + (isRestart && last < Self.shortRun ? last : .zero)
-    mayRest = traits.isContained && needed == Self.steadyAfter
-    nextLook = now
-    postStart = traits.postStart == nil ? .nothing : .wanted
-    let begun = startedAt
+    requiredRunTime = Self.stableAfter + (isRestart && last < Self.shortRun ? last : .zero)
+    isStableWhenIdle = traits.isOCIContainer && requiredRunTime == Self.stableAfter
+    nextInspection = now
+    postStart = traits.postStart == nil ? .absent : .pending
+    let executingSince = startedAt
     startup = traits.startup.map { probe in
-      // It is asked at once, which must not cost one of the periods that it is promised.
+      // The first probe runs immediately, which must not use up one of the allowed periods.
       var probe = probe
       if probe.initialDelaySeconds == 0 { probe.failureThreshold += 1 }
-      return ProbeState(probe, begun: begun)
+      return ProbeState(probe, startedAt: executingSince)
     }
-    readiness = traits.readiness.map { ProbeState($0, begun: begun) }
-    liveness = traits.liveness.map { ProbeState($0, begun: begun, isPatient: true) }
-    // Probes and hooks must not begin before the program does.
-    if traits.isAwaited, postStart == .nothing, (startup ?? readiness ?? liveness) == nil {
-      (sight, nextLook) = (.steady, nil)
+    readiness = traits.readiness.map { ProbeState($0, startedAt: executingSince) }
+    liveness = traits.liveness.map {
+      ProbeState($0, startedAt: executingSince, waitsOnePeriod: true)
+    }
+    // Probes and hooks must not start before the program does.
+    if traits.isAwaitedByClient, postStart == .absent, (startup ?? readiness ?? liveness) == nil {
+      (stage, nextInspection) = (.stable, nil)
     }
   }
 
-  // MARK: - After the agent's restart
+  // MARK: - Agent restart
 
-  /// It ran before this agent came. One that had just begun is treated as if it began now.
+  /// Adopts a container from a previous agent. One that has only just started is treated as new.
   mutating func adopt(now: Instant) {
-    let ran = now - startedAt
-    guard ran >= Self.busyPatience else { return }
+    let runTime = now - startedAt
+    guard runTime >= Self.busyStableAfter else { return }
     isAdopted = true
-    if postStart == .wanted { postStart = .done }
-    // Had it not succeeded in that time, the container would have been ended.
-    if let limit = startup?.longestWait, ran > limit { startup = nil }
+    if postStart == .pending { postStart = .done }
+    // The startup probe must have succeeded, or the container would have been stopped by now.
+    if let limit = startup?.failureTimeMax, runTime > limit { startup = nil }
     readiness?.adopt()
   }
 
-  /// The earlier life knew what this one has yet to find out.
-  var isUnsure: Bool {
-    isAdopted && [startup, readiness].contains { $0.map { $0.verdict == nil } ?? false }
+  /// Whether the container is adopted and a probe has no result yet.
+  var hasUnknownProbeResult: Bool {
+    isAdopted && [startup, readiness].contains { $0.map { $0.result == nil } ?? false }
   }
 
-  /// What the earlier life told last. It stands until probes say otherwise, as often in a row as
-  /// they always must.
-  mutating func inherit(isStarted: Bool, isReady: Bool) {
+  /// Restores the previous agent's results. They apply until the probes reach their failure
+  /// thresholds.
+  mutating func restore(isStarted: Bool, isReady: Bool) {
     guard isAdopted else { return }
     if isStarted { startup?.assumeSuccess() }
     if isReady { readiness?.assumeSuccess() }
   }
 
-  // MARK: - Verdicts
+  // MARK: - Results
 
   var isStarted: Bool {
-    switch sight {
-    case .begun, .steady: isPostStartDone && (startup == nil || startup?.verdict == true)
-    case .unseen, .held, .gone: false
+    switch stage {
+    case .executing, .stable: isPostStartDone && (startup == nil || startup?.result == true)
+    case .unknown, .paused, .exited: false
     }
   }
 
   var isReady: Bool {
-    sight == .steady && isStarted && (readiness == nil || readiness?.verdict == true)
+    stage == .stable && isStarted && (readiness == nil || readiness?.result == true)
   }
 
-  /// It is to be ended, and started again as the pod's policy says.
+  /// Whether the container must be stopped, and then restarted according to the restart policy.
   var isFailing: Bool {
-    postStart == .failed || startup?.verdict == false || liveness?.verdict == false
+    postStart == .failed || startup?.result == false || liveness?.result == false
   }
 
-  /// The probe that it has failed for good, by its name in events.
+  /// The probe that has reached its failure threshold, with its name for events.
   var failedProbe: (name: String, probe: Probe)? {
-    if let startup, startup.verdict == false { return ("startup", startup.probe) }
-    if let liveness, liveness.verdict == false { return ("liveness", liveness.probe) }
+    if let startup, startup.result == false { return ("startup", startup.probe) }
+    if let liveness, liveness.result == false { return ("liveness", liveness.probe) }
     return nil
   }
 
-  /// Until then failures of its readiness probe are those of a start, and no news.
-  var hasReadinessVerdict: Bool { readiness?.verdict != nil }
+  /// Until this is true, readiness failures are normal for a start, and are not reported.
+  var hasReadinessResult: Bool { readiness?.result != nil }
 
-  /// What is known of it will soon be better known: no need to tell of it yet.
+  /// Whether the state will soon be known more precisely, so that reporting it can wait.
   var isSettling: Bool {
-    switch sight {
-    case .unseen, .held, .begun: true
-    case .steady, .gone: false
+    switch stage {
+    case .unknown, .paused, .executing: true
+    case .stable, .exited: false
     }
   }
 
-  private var isPostStartDone: Bool { postStart == .nothing || postStart == .done }
+  private var isPostStartDone: Bool { postStart == .absent || postStart == .done }
 
-  // MARK: - Questions
+  // MARK: - Scheduling checks
 
   var nextDue: Instant? {
-    questions.compactMap(\.due).min()
+    schedule.compactMap(\.due).min()
   }
 
-  /// What is to be asked by now; each is answered once.
-  mutating func ask(now: Instant) -> [Question] {
-    let due = questions.filter { $0.due.map { $0 <= now } ?? false }.map(\.question)
-    for question in due {
-      switch question {
-      case .look: nextLook = nil
-      case .postStart: postStart = .asked
-      case .startup: startup?.asked()
-      case .readiness: readiness?.asked()
-      case .liveness: liveness?.asked()
+  /// Returns the checks that are due, and marks them as started. Each must get exactly one result.
+  mutating func startDueChecks(now: Instant) -> [Check] {
+    let due = schedule.filter { $0.due.map { $0 <= now } ?? false }.map(\.question)
+    for check in due {
+      switch check {
+      case .inspect: nextInspection = nil
+      case .postStart: postStart = .running
+      case .startup: startup?.markStarted()
+      case .readiness: readiness?.markStarted()
+      case .liveness: liveness?.markStarted()
       case .preStop: break
       }
     }
     return due
   }
 
-  private var questions: [(question: Question, due: Instant?)] {
-    var questions: [(Question, Instant?)] = [(.look, nextLook)]
-    switch sight {
-    case .unseen, .held, .gone: return questions
-    case .begun, .steady: break
+  private var schedule: [(question: Check, due: Instant?)] {
+    var schedule: [(Check, Instant?)] = [(.inspect, nextInspection)]
+    switch stage {
+    case .unknown, .paused, .exited: return schedule
+    case .executing, .stable: break
     }
-    if postStart == .wanted { questions.append((.postStart, startedAt)) }
-    guard isPostStartDone else { return questions }
+    if postStart == .pending { schedule.append((.postStart, startedAt)) }
+    guard isPostStartDone else { return schedule }
     if isFailing || isTerminating {
-      return isStarted ? questions + [(.readiness, readiness?.due)] : questions
+      return isStarted ? schedule + [(.readiness, readiness?.due)] : schedule
     }
-    if let startup, startup.verdict != true { return questions + [(.startup, startup.due)] }
-    return questions + [(.readiness, readiness?.due), (.liveness, liveness?.due)]
+    if let startup, startup.result != true { return schedule + [(.startup, startup.due)] }
+    return schedule + [(.readiness, readiness?.due), (.liveness, liveness?.due)]
   }
 
-  func action(for question: Question, _ traits: ContainerTraits) -> ContainerAction? {
-    switch question {
-    case .look: .look(process)
+  func action(for check: Check, _ traits: ContainerTraits) -> ContainerAction? {
+    switch check {
+    case .inspect: .inspect(process)
     case .postStart: traits.postStart
     case .startup: traits.startup?.action
     case .readiness: traits.readiness?.action
@@ -197,46 +200,48 @@ struct ContainerHealth: Equatable, Sendable {
     }
   }
 
-  // MARK: - Answers
+  // MARK: - Handling results
 
-  mutating func answered(_ question: Question, _ outcome: CallOutcome, now: Instant) {
-    if case .seen(let sight) = outcome { return look(at: sight, now: now) }
-    switch question {
-    case .look, .preStop: break
+  mutating func handleResult(_ check: Check, _ outcome: ContainerCallResult, now: Instant) {
+    if case .inspected(let stage) = outcome { return handleInspection(at: stage, now: now) }
+    switch check {
+    case .inspect, .preStop: break
     case .postStart: postStart = outcome == .succeeded ? .done : .failed
     case .startup:
-      // Asked before it was known that the container had started long ago.
-      if startup?.verdict == true { return }
-      startup?.answered(outcome, isEager: false, now: now)
-    case .readiness: readiness?.answered(outcome, isEager: true, now: now)
-    case .liveness: liveness?.answered(outcome, isEager: false, now: now)
+      // The probe was started before the previous agent's result was restored.
+      if startup?.result == true { return }
+      startup?.handleResult(outcome, retriesQuickly: false, now: now)
+    case .readiness: readiness?.handleResult(outcome, retriesQuickly: true, now: now)
+    case .liveness: liveness?.handleResult(outcome, retriesQuickly: false, now: now)
     }
   }
 
-  private mutating func look(at seen: ProcessSight, now: Instant) {
+  private mutating func handleInspection(at activity: ProcessActivity, now: Instant) {
     let soon = now + max(.milliseconds(1), (now - startedAt) / 4)
-    defer { if mayRest { nextLook = nextLook.map { min($0, soon) } } }
-    switch seen {
-    case .gone: sight = .gone
-    case .held:
-      sight = .held
-      nextLook = now + Self.lookInterval
-    case .busy, .waiting, .resting:
-      let begun: Instant
-      switch sight {
-      case .begun(let time): begun = time
-      // One that an earlier life of the agent started has long begun.
-      case .unseen: begun = now - startedAt >= Self.busyPatience ? startedAt : now
-      case .held, .gone, .steady: begun = now
+    defer { if isStableWhenIdle { nextInspection = nextInspection.map { min($0, soon) } } }
+    switch activity {
+    case .exited: stage = .exited
+    case .paused:
+      stage = .paused
+      nextInspection = now + Self.inspectionInterval
+    case .busy, .waiting, .idle:
+      let executingSince: Instant
+      switch stage {
+      case .executing(let time): executingSince = time
+      // A container that a previous agent started has been executing since its start.
+      case .unknown: executingSince = now - startedAt >= Self.busyStableAfter ? startedAt : now
+      case .paused, .exited, .stable: executingSince = now
       }
-      let ran = now - begun
-      var wanted = seen == .busy ? max(needed, Self.busyPatience) : needed
-      if seen == .resting, mayRest { wanted = .zero }
-      if ran >= wanted {
-        sight = .steady
+      let runTime = now - executingSince
+      var required =
+        activity == .busy ? max(requiredRunTime, Self.busyStableAfter) : requiredRunTime
+      if activity == .idle, isStableWhenIdle { required = .zero }
+      if runTime >= required {
+        stage = .stable
       } else {
-        sight = .begun(begun)
-        nextLook = ran < needed ? begun + needed : now + .milliseconds(100)
+        stage = .executing(executingSince)
+        nextInspection =
+          runTime < requiredRunTime ? executingSince + requiredRunTime : now + .milliseconds(100)
       }
     }
   }

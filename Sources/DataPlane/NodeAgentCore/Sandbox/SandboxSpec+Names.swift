@@ -1,9 +1,9 @@
 public import DNS
 
-/// The files by which a pod resolves names. They read as the kubelet's do, down to the comments:
-/// programs and Kubernetes' conformance tests look for those.
+/// The pod's name resolution files. They match the kubelet's, including the comments, which
+/// programs and the Kubernetes conformance tests look for.
 extension SandboxSpec {
-  /// Writes /etc/hosts for a pod with a network of its own.
+  /// Returns /etc/hosts for a pod with its own network namespace.
   public func hostsFile(addresses: [String]) -> String {
     let fixed = """
       # Kubernetes-managed hosts file.
@@ -15,33 +15,35 @@ extension SandboxSpec {
       fe00::2\tip6-allrouters
 
       """
-    return fixed + addresses.map { Self.line($0, ownNames) }.joined() + aliasLines
+    return fixed + addresses.map { Self.line($0, hostNames) }.joined() + aliasLines
   }
 
-  /// Writes /etc/hosts for a pod on the host's network.
+  /// Returns /etc/hosts for a host-network pod.
   public func hostsFile(ofHost text: String) -> String {
     "# Kubernetes-managed hosts file (host network).\n" + text + aliasLines
   }
 
-  /// Decides the pod's resolv.conf by its `dnsPolicy` and `dnsConfig`.
+  /// Returns the pod's resolv.conf, from its `dnsPolicy` and `dnsConfig`.
   public func resolver(
     host: ResolverConfiguration, settings: NetworkSettings
   ) -> ResolverConfiguration {
-    var base = dnsPolicy == .ownOnly ? ResolverConfiguration() : host
-    if asksClusterFirst, !settings.clusterDNS.isEmpty {
+    var base = dnsPolicy == .configOnly ? ResolverConfiguration() : host
+    if usesClusterDNS, !settings.clusterDNS.isEmpty {
       let domain = settings.clusterDomain
-      let own = domain.isEmpty ? [] : ["\(pod.namespace).svc.\(domain)", "svc.\(domain)", domain]
+      let clusterSearches =
+        domain.isEmpty ? [] : ["\(pod.namespace).svc.\(domain)", "svc.\(domain)", domain]
       base = ResolverConfiguration(
-        servers: settings.clusterDNS, searches: own + host.searches, options: ["ndots:5"])
+        servers: settings.clusterDNS, searches: clusterSearches + host.searches,
+        options: ["ndots:5"])
     }
     return base.merging(dns)
   }
 
-  private var asksClusterFirst: Bool {
+  private var usesClusterDNS: Bool {
     switch dnsPolicy {
     case .clusterFirst: !usesHostNetwork
     case .clusterFirstWithHostNetwork: true
-    case .host, .ownOnly: false
+    case .host, .configOnly: false
     }
   }
 

@@ -1,18 +1,18 @@
 import Base
 
-/// The conditions that are a node's to tell, in the kubelet's words (status/generate.go).
+/// Computes the pod conditions that the node owns, with the kubelet's reasons (status/generate.go).
 struct PodConditions {
   let phase: PodStatus.Phase
-  /// Init containers that have not done their work.
+  /// The init containers that have not completed.
   let uninitialized: [String]
-  /// The containers that have a say in the pod's readiness: sidecars and the main ones.
+  /// The containers that determine the pod's readiness: sidecars and regular containers.
   let containers: [PodStatus.ContainerStatus]
   let view: PodPlanner.View
 
-  private var startTime: WallTime? { view.record?.firstStart }
+  private var startTime: WallTime? { view.observedState?.firstStart }
 
   var all: [PodStatus.Condition] {
-    // A pod that its node is about to end leaves its Services by not being ready.
+    // A pod that the node is about to terminate is not ready, which removes it from its Services.
     let isStopping = disruption != nil || view.suspension != nil
     let unready = containers.filter { !$0.isReady || isStopping }.map(\.name)
     let isReady = unready.isEmpty
@@ -33,35 +33,36 @@ struct PodConditions {
       initialized.message =
         "containers with incomplete status: [\(uninitialized.joined(separator: " "))]"
     }
-    // Processes of the host have no sandbox: for them it lasts from the first one to the last.
-    let hasSandbox = startTime != nil || view.orders?.sandbox != nil
-    let hasEnded = phase == .succeeded || phase == .failed
-    let open = PodStatus.Condition(
-      type: "PodReadyToStartContainers", isTrue: hasSandbox && !hasEnded, reason: "",
-      since: hasEnded ? since : startTime)
-    return [open, initialized]
+    // Host processes have no sandbox. For them, the condition is true from the first start to the
+    // last exit.
+    let hasSandbox = startTime != nil || view.desiredState?.sandbox != nil
+    let isTerminal = phase == .succeeded || phase == .failed
+    let readyToStart = PodStatus.Condition(
+      type: "PodReadyToStartContainers", isTrue: hasSandbox && !isTerminal, reason: "",
+      since: isTerminal ? since : startTime)
+    return [readyToStart, initialized]
       + ["Ready", "ContainersReady"].map {
         PodStatus.Condition(
           type: $0, isTrue: isReady, reason: reason, message: message, since: since)
-      } + resizing + (disruption.map { [$0] } ?? [])
+      } + resizeConditions + (disruption.map { [$0] } ?? [])
   }
 
   private var disruption: PodStatus.Condition? {
-    guard let failure = view.orders?.failure, failure.disruption != nil else { return nil }
+    guard let failure = view.desiredState?.failure, failure.disruption != nil else { return nil }
     return PodStatus.Condition(
       type: "DisruptionTarget", isTrue: true, reason: "TerminationByKubelet",
       message: failure.message)
   }
 
-  /// These stand only while a resize waits or fails.
-  private var resizing: [PodStatus.Condition] {
-    let failure = view.record?.containers.lazy.compactMap(\.resizeFailure).first
-    let obstacles = [
-      ("PodResizePending", view.resizeRefusal),
+  /// These conditions exist only while a resize is pending or failing.
+  private var resizeConditions: [PodStatus.Condition] {
+    let failure = view.observedState?.containers.lazy.compactMap(\.resizeFailure).first
+    let reasons = [
+      ("PodResizePending", view.resizeRejection),
       ("PodResizeInProgress", failure.map { WaitingReason(reason: "Error", message: $0) }),
     ]
-    return obstacles.compactMap { type, obstacle in
-      obstacle.map {
+    return reasons.compactMap { type, reason in
+      reason.map {
         PodStatus.Condition(type: type, isTrue: true, reason: $0.reason, message: $0.message)
       }
     }
@@ -73,7 +74,7 @@ struct PodConditions {
       case .running(let since): since
       case .waiting: container.lastExit?.finishedAt
       case .terminated(let exit): exit.finishedAt
-      case .neverBegan: nil
+      case .neverStarted: nil
       }
     }.max()
   }

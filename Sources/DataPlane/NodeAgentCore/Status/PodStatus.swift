@@ -1,13 +1,13 @@
 public import Base
 
-/// A pod's status as this node reports it: core/v1 PodStatus, the part that a node decides.
+/// The part of a core/v1 PodStatus that the node determines.
 public struct PodStatus: Equatable, Sendable {
   public var phase: Phase
-  /// For a pod that was refused or given up: why, in one word and in one sentence.
+  /// For a pod that the node has rejected or failed: a one-word reason and a message.
   public var reason: String
   public var message: String
   public var startTime: WallTime?
-  /// The node's addresses and the pod's own; empty until they are known.
+  /// The addresses of the node and of the pod; empty until they are known.
   public var hostAddresses: [String] = []
   public var addresses: [String] = []
   public var conditions: [Condition]
@@ -33,18 +33,18 @@ public struct PodStatus: Equatable, Sendable {
 
   public struct ContainerStatus: Equatable, Sendable {
     public var name: String
-    /// The image as the pod names it.
+    /// The image as specified in the pod.
     public var image = ""
-    /// The image by its digest; empty until it is known, and for a process of the host.
+    /// The image name with digest; empty until it is known, and for a host process.
     public var imageID = ""
-    /// The image's root and `VOLUME` paths, reported only if the container asks for them.
+    /// The image's root and `VOLUME` paths, reported only if the container requests them.
     var imagePaths: [String] = []
     var imageHealthCheck = ""
-    /// The resources that the node has granted, and those that are in force.
+    /// The resources that the node has allocated, and those that are applied.
     public var allocated: ResourceLimits?
     public var resources: ContainerResources?
     public var state: State
-    /// How the attempt before this one ended.
+    /// The exit status of the previous attempt.
     public var lastExit: ContainerExit?
     public var restartCount: Int
     public var containerID: String
@@ -54,7 +54,7 @@ public struct PodStatus: Equatable, Sendable {
     public var isRunning: Bool {
       switch state {
       case .running: true
-      case .waiting, .terminated, .neverBegan: false
+      case .waiting, .terminated, .neverStarted: false
       }
     }
   }
@@ -63,60 +63,61 @@ public struct PodStatus: Equatable, Sendable {
     case waiting(reason: String, message: String)
     case running(since: WallTime)
     case terminated(ContainerExit)
-    /// The pod ended before the container had begun.
-    case neverBegan
+    /// The pod terminated before the container started.
+    case neverStarted
   }
 
   public var isReady: Bool { conditions.contains { $0.type == "Ready" && $0.isTrue } }
 
-  /// Containers are on their way up and none has ended yet.
-  public var isBeginning: Bool {
+  /// Whether containers are still starting and none has exited yet.
+  public var isStarting: Bool {
     guard phase == .pending else { return false }
     return (initContainers + containers).allSatisfy { container in
       switch container.state {
       case .waiting, .running: container.lastExit == nil
-      case .terminated, .neverBegan: false
+      case .terminated, .neverStarted: false
       }
     }
   }
 
-  /// The status that follows from what is wanted and what was recorded. Times come from the record,
-  /// so that the same view always reads the same.
+  /// Computes the status from the desired and observed state. All times come from the observed
+  /// state, so the same view always produces the same status.
   public init(_ view: PodPlanner.View, backoff: RestartBackoff) {
-    switch view.desire {
+    switch view.intent {
     case .run(let pod), .stop(let pod):
-      if let failure = view.orders?.failure, view.orders?.containers.isEmpty == true,
+      if let failure = view.desiredState?.failure, view.desiredState?.containers.isEmpty == true,
         failure != .deadlineExceeded, failure.disruption == nil
       {
-        self.init(refusedBy: failure)
+        self.init(rejectedWith: failure)
       } else {
         self.init(pod, view: view, backoff: backoff)
       }
-    case .gone:
+    case .remove:
       self.init(phase: .pending, reason: "", message: "", view: view)
     case .invalid(let error, let isDeleted):
-      // It waits, as under the kubelet: one that failed would be replaced by its controller at
-      // once, by another that fails, without end.
-      let obstacle = WaitingReason(error, of: view.runtime)
+      // An invalid pod waits, as in the kubelet. If it failed, its controller would immediately
+      // replace it with another one that fails, in an endless loop.
+      let waitingReason = WaitingReason(error, of: view.runtime)
       self.init(
-        phase: isDeleted ? .failed : .pending, reason: obstacle.reason, message: obstacle.message,
+        phase: isDeleted ? .failed : .pending, reason: waitingReason.reason,
+        message: waitingReason.message,
         view: view)
     }
   }
 
-  /// Where no pod object says what to show: the containers that were ordered.
+  /// Creates a status without a pod object, from the containers in the desired state.
   private init(phase: Phase, reason: String, message: String, view: PodPlanner.View) {
     self.phase = phase
     self.reason = reason
     self.message = message
     conditions = []
-    let reading = ContainerReading(view: view, waiting: .waiting(reason: "", message: ""))
-    containers = (view.orders?.containers ?? []).map { reading.status(of: $0.spec.name) }
-    startTime = view.record?.firstStart
+    let builder = ContainerStatusBuilder(view: view, waiting: .waiting(reason: "", message: ""))
+    containers = (view.desiredState?.containers ?? []).map { builder.status(of: $0.spec.name) }
+    startTime = view.observedState?.firstStart
   }
 
-  /// A pod that the node did not take, in the kubelet's words (rejectPod).
-  private init(refusedBy failure: PodFailure) {
+  /// Creates the status of a rejected pod, with the kubelet's message (rejectPod).
+  private init(rejectedWith failure: PodFailure) {
     phase = .failed
     reason = failure.reason
     message = "Pod was rejected: " + failure.message
@@ -125,64 +126,67 @@ public struct PodStatus: Equatable, Sendable {
   }
 
   private init(_ pod: Pod, view: PodPlanner.View, backoff: RestartBackoff) {
-    let failure = view.orders?.failure
+    let failure = view.desiredState?.failure
     let reason =
-      view.obstacle?.reason
+      view.waitingReason?.reason
       ?? (pod.initContainers.isEmpty ? "ContainerCreating" : "PodInitializing")
-    var reading = ContainerReading(
-      view: view, waiting: .waiting(reason: reason, message: view.obstacle?.message ?? ""))
-    reading.backoff = backoff
-    reading.isEnding = failure != nil
-    if case .stop = view.desire { reading.isEnding = true }
-    let standing = PodStanding(orders: view.orders, record: view.record)
-    reading.isPodOver = standing.isOver(pod)
-    let initial = pod.initContainers.map { reading.status(of: $0.name, in: pod, isInitial: true) }
-    let cannotBegin = standing.cannotBegin(pod)
-    let hasBegun = standing.hasBegun(pod) && !cannotBegin
-    let missing =
-      hasBegun ? [] : initial.filter { !Self.isDone($0, isSidecar: pod.isSidecar($0.name)) }
+    var builder = ContainerStatusBuilder(
+      view: view, waiting: .waiting(reason: reason, message: view.waitingReason?.message ?? ""))
+    builder.backoff = backoff
+    builder.isTerminating = failure != nil
+    if case .stop = view.intent { builder.isTerminating = true }
+    let progress = PodProgress(desiredState: view.desiredState, observedState: view.observedState)
+    builder.isPodFinished = progress.isFinished(pod)
+    let initStatuses = pod.initContainers.map {
+      builder.status(of: $0.name, in: pod, isInitContainer: true)
+    }
+    let cannotStart = progress.hasInitFailed(pod)
+    let hasStarted = progress.isInitialized(pod) && !cannotStart
+    let incomplete =
+      hasStarted
+      ? [] : initStatuses.filter { !Self.isInitialized($0, isSidecar: pod.isSidecar($0.name)) }
     let main = pod.containers.map {
-      reading.status(of: $0.name, in: pod, isInitial: false)
+      builder.status(of: $0.name, in: pod, isInitContainer: false)
     }
-    let all = initial + main
-    let areOver = all.allSatisfy(\.hasEnded)
+    let all = initStatuses + main
+    let allTerminated = all.allSatisfy(\.isTerminated)
     var phase = Self.phase(main)
-    if !missing.isEmpty {
+    if !incomplete.isEmpty {
       // A pod that ran before its node's reboot stays Running while it is initialized again.
-      phase = cannotBegin || areOver ? .failed : phase == .running ? .running : .pending
+      phase = cannotStart || allTerminated ? .failed : phase == .running ? .running : .pending
     }
-    // A sidecar that has yet to end keeps the pod.
+    // The pod stays Running until its sidecars have exited.
     if phase == .succeeded || phase == .failed, all.contains(where: \.isRunning) {
       phase = .running
     }
-    if failure != nil, areOver { phase = .failed }
+    if failure != nil, allTerminated { phase = .failed }
     self.phase = phase
-    self.reason = areOver ? failure?.reason ?? "" : ""
-    message = areOver ? failure?.message ?? "" : ""
-    startTime = view.record?.firstStart
-    initContainers = initial
+    self.reason = allTerminated ? failure?.reason ?? "" : ""
+    message = allTerminated ? failure?.message ?? "" : ""
+    startTime = view.observedState?.firstStart
+    initContainers = initStatuses
     containers = main
     ephemeralContainers = pod.ephemeralContainers.map {
-      reading.status(ofEphemeral: $0.name, in: pod)
+      builder.status(ofEphemeral: $0.name, in: pod)
     }
     conditions =
       PodConditions(
-        phase: phase, uninitialized: missing.map(\.name),
-        containers: initial.filter { pod.isSidecar($0.name) } + main, view: view
+        phase: phase, uninitialized: incomplete.map(\.name),
+        containers: initStatuses.filter { pod.isSidecar($0.name) } + main, view: view
       ).all
   }
 
-  /// Whether what stands behind an init container may begin.
-  private static func isDone(_ container: ContainerStatus, isSidecar: Bool) -> Bool {
+  /// Whether the containers after this init container may start.
+  private static func isInitialized(_ container: ContainerStatus, isSidecar: Bool) -> Bool {
     if isSidecar { return container.isStarted }
     if case .terminated(let exit) = container.state { return !exit.isFailure }
     return false
   }
 
-  /// core/v1 pod lifecycle, as the kubelet's getPhase decides it: Pending until every container has
-  /// begun, Succeeded or Failed once everything has ended for good, Running between.
+  /// Computes the phase like the kubelet's getPhase: Pending until every container has started,
+  /// Succeeded or Failed once all have terminated permanently, and otherwise Running.
   private static func phase(_ containers: [ContainerStatus]) -> Phase {
-    var ended = 0
+    var terminated = 0
     var failed = 0
     for container in containers {
       switch container.state {
@@ -191,22 +195,22 @@ public struct PodStatus: Equatable, Sendable {
       case .waiting:
         if container.lastExit == nil { return .pending }
       case .terminated(let exit):
-        ended += 1
+        terminated += 1
         if exit.isFailure { failed += 1 }
-      case .neverBegan:
-        ended += 1
+      case .neverStarted:
+        terminated += 1
         failed += 1
       }
     }
-    guard ended == containers.count else { return .running }
+    guard terminated == containers.count else { return .running }
     return failed == 0 ? .succeeded : .failed
   }
 }
 
 extension PodStatus.ContainerStatus {
-  fileprivate var hasEnded: Bool {
+  fileprivate var isTerminated: Bool {
     switch state {
-    case .terminated, .neverBegan: true
+    case .terminated, .neverStarted: true
     case .running, .waiting: false
     }
   }

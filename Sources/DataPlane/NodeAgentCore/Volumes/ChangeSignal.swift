@@ -2,10 +2,10 @@ import Base
 import JSON
 import Objects
 
-/// A signal that a container gets whenever files of its ConfigMaps and Secrets have changed.
+/// A signal that a container gets whenever its mounted ConfigMap or Secret files change.
 public struct ChangeSignal: Hashable, Sendable {
   public let container: String
-  /// The signal as the user wrote it, which may name none.
+  /// The signal name as the user wrote it, which may be invalid.
   public let signal: String
   /// The volumes whose changes the container sees.
   public let volumes: [String]
@@ -13,23 +13,26 @@ public struct ChangeSignal: Hashable, Sendable {
   /// The pod's annotation: `SIGHUP` for all containers, or `web=SIGHUP,logs=SIGUSR1`.
   public static let annotation = "keelson.dev/signal-on-change"
 
-  /// The result of one signal that was due, or that can never be sent.
+  /// The result of a signal that was due, or that can never be sent.
   public enum Outcome: Hashable, Sendable {
     case sent(ChangeSignal)
     case failed(ChangeSignal, cause: String)
   }
 
-  /// Reads a pod's annotation. `followed` names the volumes that hold configuration.
+  /// Parses a pod's annotation. `configurationVolumes` names the volumes that contain
+  /// configuration.
   ///
-  /// Nothing is refused here: a slip in an annotation must not stop a pod that runs.
-  static func all(of pod: JSONValue, followed: Set<String>) -> [ChangeSignal] {
+  /// It never throws, because a mistake in an annotation must not stop a running pod.
+  static func all(of pod: JSONValue, configurationVolumes: Set<String>) -> [ChangeSignal] {
     let pod = CoreV1.Pod(value: pod)
     guard let text = pod.metadata.annotations[annotation] else { return [] }
     var mounted: [String: [String]] = [:]
     for container in pod.spec.initContainers + pod.spec.containers {
-      // A subPath keeps the file of the container's start.
-      let whole = container.volumeMounts.filter { $0.subPath.isEmpty && $0.subPathExpr.isEmpty }
-      let volumes = whole.map(\.name).filter(followed.contains)
+      // A subPath mount is not updated after the container starts.
+      let fullMounts = container.volumeMounts.filter {
+        $0.subPath.isEmpty && $0.subPathExpr.isEmpty
+      }
+      let volumes = fullMounts.map(\.name).filter(configurationVolumes.contains)
       if !volumes.isEmpty { mounted[container.name] = volumes }
     }
     var signals: [String: String] = [:]
@@ -42,7 +45,7 @@ public struct ChangeSignal: Hashable, Sendable {
         common = String(entry)
       }
     }
-    if let common { signals.merge(mounted.mapValues { _ in common }) { own, _ in own } }
+    if let common { signals.merge(mounted.mapValues { _ in common }) { specific, _ in specific } }
     return signals.sorted { $0.key < $1.key }.map {
       ChangeSignal(container: $0.key, signal: $0.value, volumes: mounted[$0.key] ?? [])
     }
@@ -50,17 +53,17 @@ public struct ChangeSignal: Hashable, Sendable {
 }
 
 extension ChangeSignal.Outcome {
-  var remark: EventMessage {
+  var event: EventMessage {
     switch self {
-    case .sent(let wish):
+    case .sent(let request):
       .normal(
         "Signalled",
-        "Sent \(wish.signal) to container \(wish.container) because its mounted files changed",
-        container: wish.container)
-    case .failed(let wish, let cause):
+        "Sent \(request.signal) to container \(request.container) because its mounted files changed",
+        container: request.container)
+    case .failed(let request, let cause):
       .warning(
-        "FailedSignal", "Cannot send \(wish.signal) to container \(wish.container): \(cause)",
-        container: wish.container)
+        "FailedSignal", "Cannot send \(request.signal) to container \(request.container): \(cause)",
+        container: request.container)
     }
   }
 }

@@ -4,8 +4,9 @@ import NetworkModel
 public import NodeNetworkCore
 public import StoreClient
 
-/// A node's part in load balancers, which runs beside its proxy and on the proxy's records. It has
-/// no socket, timer or key until a Service needs one. Every verb is for the loop's thread.
+/// The node component of load balancers. It runs alongside the proxy and uses the proxy's records.
+/// It creates no socket, timer or key until a Service needs one. All methods must be called on the
+/// loop's thread.
 public final class BalancerProcess {
   private let node: String
   private let client: StoreClient?
@@ -13,11 +14,12 @@ public final class BalancerProcess {
   private let logger: Logger
   private let healthPorts: HealthCheckPorts
   private var records: [IPAddress: BalancerRecord] = [:]
-  private var announcer: AnnouncerShell?
+  private var announcer: AnnouncerRunner?
   private var mayAnnounce = false
   private var bgpFamilies: Set<IPFamily> = []
 
-  /// Without a client, as beside a proxy that follows a file, it only answers health checks.
+  /// If `client` is nil, as when the proxy reads its records from a file, only health checks are
+  /// served.
   public init(
     node: String, client: StoreClient?, loop: EventLoop, logger: Logger,
     isProxyReady: @escaping () -> Bool
@@ -27,32 +29,32 @@ public final class BalancerProcess {
       node: node, loop: loop, logger: logger, isProxyReady: isProxyReady)
   }
 
-  public func take(_ batch: NetworkBatch) {
+  public func apply(_ batch: NetworkBatch) {
     healthPorts.apply(batch.changes)
     guard let balancers = batch.balancers else { return }
     records = balancers
-    handOver()
+    updateAnnouncer()
   }
 
-  /// Says that the kernel has the proxy's rules. Traffic that came sooner would be lost.
-  public func beginAnnouncing() {
+  /// Call this after the kernel has the proxy's rules. Traffic that arrived earlier would be lost.
+  public func startAnnouncing() {
     guard !mayAnnounce else { return }
     mayAnnounce = true
-    handOver()
+    updateAnnouncer()
   }
 
   /// Sets the IP families for which the node reports an established BGP session.
   func setBGPFamilies(_ families: Set<IPFamily>) {
     bgpFamilies = families
-    handOver()
+    updateAnnouncer()
   }
 
-  private func handOver() {
+  private func updateAnnouncer() {
     guard mayAnnounce, let client, !records.isEmpty else {
       announcer.take()?.close()
       return
     }
-    announcer = announcer ?? AnnouncerShell(node: node, client: client, loop: loop, logger: logger)
-    announcer?.take(records, bgpFamilies: bgpFamilies)
+    announcer = announcer ?? AnnouncerRunner(node: node, client: client, loop: loop, logger: logger)
+    announcer?.update(records, bgpFamilies: bgpFamilies)
   }
 }

@@ -2,29 +2,29 @@ import EventLoop
 import Linux
 import NodeNetworkCore
 
-/// Sends and receives the frames of one kind on one link. The loop holds it until `close`.
+/// Sends and receives frames of one kind on one link. The loop retains it until `close` is called.
 final class FramePort: EventSource {
   private let loop: EventLoop
   private let socket: FrameSocket
-  private let receive: (Frame) -> Void
+  private let receive: (EthernetFrame) -> Void
 
-  struct Place: Hashable {
+  struct Key: Hashable {
     let link: UInt32
-    let kind: Frame.Kind
+    let kind: EthernetFrame.Kind
   }
 
-  /// A flood leaves the loop's other sources their share.
-  private static let framesPerTurn = 64
+  /// The limit prevents a flood of frames from starving the loop's other event sources.
+  private static let framesPerIteration = 64
 
-  init(_ place: Place, loop: EventLoop, receive: @escaping (Frame) -> Void) throws(Errno) {
+  init(_ key: Key, loop: EventLoop, receive: @escaping (EthernetFrame) -> Void) throws(Errno) {
     (self.loop, self.receive) = (loop, receive)
-    socket = try FrameSocket(link: place.link, type: place.kind.rawValue)
-    if place.kind == .beat { try socket.join(Beat.group) }
+    socket = try FrameSocket(link: key.link, type: key.kind.rawValue)
+    if key.kind == .heartbeat { try socket.join(LoadBalancerHeartbeat.group) }
     try loop.register(socket.rawValue, .readable, self)
   }
 
-  func send(_ frame: Frame) {
-    // Any frame may be lost. If the link stays down, the other nodes notice the silence.
+  func send(_ frame: EthernetFrame) {
+    // Frames may be lost anyway. If the link stays down, other nodes detect the missing heartbeats.
     try? socket.send(frame.bytes)
   }
 
@@ -32,11 +32,12 @@ final class FramePort: EventSource {
 
   func ready(_ readiness: Epoll.Readiness) {
     do {
-      for _ in 0..<Self.framesPerTurn {
-        if let frame = Frame(try socket.receive()) { receive(frame) }
+      for _ in 0..<Self.framesPerIteration {
+        if let frame = EthernetFrame(try socket.receive()) { receive(frame) }
       }
     } catch {
-      // Either no frame waits, or the link went down. The socket works again once it is up.
+      // Either no frame is pending, or the link is down. The socket works again when the link is
+      // up.
     }
   }
 }

@@ -4,7 +4,7 @@ import Linux
 import Netlink
 import NodeNetworkCore
 
-/// Tells when the host's devices or their networks may have changed.
+/// Reports when the host's network interfaces or their addresses may have changed.
 final class HostLinks: EventSource {
   private let loop: EventLoop
   private let notifications: NetlinkSocket
@@ -13,7 +13,8 @@ final class HostLinks: EventSource {
   /// `RTNLGRP_LINK`, `RTNLGRP_IPV4_IFADDR` and `RTNLGRP_IPV6_IFADDR`.
   private static let groups: [UInt32] = [1, 5, 9]
 
-  /// The loop holds the source until `close`. Call `read` afterwards, so as to miss no change.
+  /// The loop retains the source until `close`. Call `read` afterwards, so that no change is
+  /// missed.
   init(loop: EventLoop, onChange: @escaping () -> Void) throws(Errno) {
     (self.loop, self.onChange) = (loop, onChange)
     notifications = try NetlinkSocket(.route)
@@ -21,15 +22,17 @@ final class HostLinks: EventSource {
     try loop.register(notifications.rawValue, .readable, self)
   }
 
-  /// Lists the networks in which the host has neighbours by Ethernet.
+  /// Returns the host's networks that have Ethernet neighbors.
   static func read() throws(Errno) -> [Announcer.Link] {
     var kernel = try NetlinkSocket(.route)
     var links: [Announcer.Link] = []
-    for own in try kernel.addresses(.v4) + kernel.addresses(.v6) where own.hasNeighbours {
-      let device = try kernel.answer(to: NetworkLink.find(index: own.linkIndex), NetworkLink.init)
+    for hostAddress in try kernel.addresses(.v4) + kernel.addresses(.v6)
+    where hostAddress.hasNeighbours {
+      let device = try kernel.reply(
+        to: NetworkLink.find(index: hostAddress.linkIndex), NetworkLink.init)
       let link = Announcer.Link(
-        index: device.index, station: device.hardwareAddress,
-        network: IPRange(own.address, prefixLength: own.prefixLength))
+        index: device.index, macAddress: device.hardwareAddress,
+        network: IPRange(hostAddress.address, prefixLength: hostAddress.prefixLength))
       if device.isUp, device.hardwareAddress.count == 6, !links.contains(link) {
         links.append(link)
       }
@@ -40,8 +43,8 @@ final class HostLinks: EventSource {
   func close() { loop.deregister(notifications.rawValue) }
 
   func ready(_ readiness: Epoll.Readiness) {
-    // Everything is read anew, whatever the notifications said.
-    _ = try? notifications.takePending()
+    // The contents of the notifications are ignored, because all links are read again.
+    _ = try? notifications.receivePending()
     onChange()
   }
 }

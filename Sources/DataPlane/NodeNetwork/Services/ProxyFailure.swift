@@ -1,4 +1,4 @@
-/// The kernel did not do what the proxy asked. The text says what that was, and why.
+/// A failed kernel operation of the proxy. The description contains the operation and the cause.
 public struct ProxyFailure: Error, Equatable, CustomStringConvertible {
   public let description: String
 
@@ -8,7 +8,7 @@ public struct ProxyFailure: Error, Equatable, CustomStringConvertible {
 }
 
 /// Runs `body`, and turns its error into "cannot `action`: reason".
-func trying<Value: ~Copyable>(
+func withProxyFailure<Value: ~Copyable>(
   to action: @autoclosure () -> String, _ body: () throws -> Value
 ) throws(ProxyFailure) -> Value {
   do {

@@ -4,11 +4,11 @@ import Linux
 public import NodeNetworkCore
 public import StoreClient
 
-/// Brings the network's records to a proxy or a name server: first all of them, then each change.
+/// Delivers the network records to a proxy or a name server: first the full list, then each change.
 ///
-/// Every verb is for the loop's thread.
+/// All methods must be called on the loop's thread.
 public final class NetworkFeed {
-  private let end: () -> Void
+  private let stop: () -> Void
 
   public enum Origin {
     case store(StoreClient)
@@ -16,7 +16,7 @@ public final class NetworkFeed {
     case file(String)
   }
 
-  /// A file cannot be read or followed.
+  /// The file cannot be read or watched.
   public struct Failure: Error, CustomStringConvertible {
     public let description: String
   }
@@ -27,28 +27,28 @@ public final class NetworkFeed {
   ) throws(Failure) {
     switch origin {
     case .file(let path):
-      end = try FollowedFile(path, loop: loop, logger: logger, deliver: deliver).close
+      stop = try TableFileWatcher(path, loop: loop, logger: logger, deliver: deliver).close
     case .store(let client):
       let host = CoreHost(NetworkFollower(entropy: Machine.randomWord()), on: loop)
       let caller = StoreCaller(client: client, logger: logger) { [weak host] in
-        host?.take(.store($0))
+        host?.enqueue(.store($0))
       }
-      host.carryOut { [weak host] effect in
+      host.setEffectHandler { [weak host] effect in
         switch effect {
         case .store(let effect): caller.perform(effect)
         case .deliver(let batch): deliver(batch)
         case .wake(let due): host?.wake(at: due)
-        case .note(let note):
+        case .log(let note):
           logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
         }
       }
-      host.take(.start)
-      end = {
+      host.enqueue(.start)
+      stop = {
         host.close()
         caller.close()
       }
     }
   }
 
-  public func close() { end() }
+  public func close() { stop() }
 }

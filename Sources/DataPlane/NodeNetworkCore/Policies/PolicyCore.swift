@@ -4,42 +4,45 @@ import JSON
 public import Netlink
 import NetworkModel
 
-/// Decides what a node's agent writes to the kernel for network policies, and when a pod may start.
+/// The state machine that decides which network policy rules a node agent writes to the kernel, and
+/// when a pod may start.
 ///
 ///     store watch --> policies, namespaces, all pods --+--> a table for each family --> write
 ///     agent --------> its own pods and their addresses-/                                 |
 ///                                                                              admit <---/
 ///
-/// A pod that gets its address waits until the kernel isolates it, so a policy holds from its first
-/// packet. Nothing is written before the first list: until then the table of an earlier life holds.
-/// If the kernel has no table and the store does not respond, the disk cache replaces that list.
+/// A pod that gets its address waits until the kernel isolates it, so policies apply from its first
+/// packet. Nothing is written before the first list; until then, the table of the previous agent
+/// process stays in effect. If the kernel has no table and the store does not respond, the disk
+/// cache is used instead of the list.
 public struct PolicyCore: Core, Sendable {
   private var follower: PolicyFollower
   private var writers = IPFamily.allCases.map(TableWriter.init)
-  private var pods: [String: OwnPod] = [:]
-  /// These pods wait for their `admit`, in the order of their arrival.
+  private var pods: [String: LocalPodState] = [:]
+  /// The pods that are waiting for `admit`, in arrival order.
   private var waiting: [String] = []
-  /// These pods wait for the write that is under way. It is nil while there is none.
-  private var underWay: [String]?
-  private var listDue: Instant?
+  /// The pods that are waiting for the write in flight, or nil if there is no such write.
+  private var inFlight: [String]?
+  private var listDeadline: Instant?
   private var hadTable = false
   /// The disk cache, until it is used or the store responds.
   private var cache: Bytes?
   private var usesCache = false
 
   public enum Event: CoreEvent, Sendable {
-    /// It comes once, behind the pods that an earlier life has left. That life may have left
-    /// tables of these families.
+    /// Sent once, after the pods that the previous agent process left. `tables` lists the families
+    /// for which that process may have left a table.
     case start(tables: [IPFamily])
     /// The contents of the disk cache. It follows `start`, and only if the kernel has no table.
     case cached(Bytes)
     case tick
     case store(StoreEvent)
-    /// The agent has a pod's text, with its metadata and its spec; nil once it forgets the pod.
-    case described(uid: String, Bytes?)
-    /// A pod has these addresses from an earlier life of the agent, or with none gives its own up.
-    case addressed(uid: String, [IPAddress])
-    /// A pod has got these addresses, and waits for its `admit`.
+    /// A pod's JSON, with its metadata and spec, or nil when the agent removes the pod.
+    case podUpdated(uid: String, Bytes?)
+    /// A pod has these addresses from the previous agent process. An empty list releases its
+    /// addresses.
+    case addressesChanged(uid: String, [IPAddress])
+    /// A pod was assigned these addresses, and is waiting for `admit`.
     case attached(uid: String, [IPAddress])
     case done([IPFamily: Outcome])
   }
@@ -49,20 +52,20 @@ public struct PolicyCore: Core, Sendable {
     /// Replace the disk cache, or with nil remove it. Later writes must wait for this, so that the
     /// cache never allows what the kernel has already denied.
     case save(Bytes?)
-    /// The shell answers with `done`.
-    case write([IPFamily: Order])
-    /// The pod may start, unless there is a reason why its policies would not hold.
-    case admit(uid: String, refusal: String?)
+    /// Write to the kernel. The caller responds with `done`.
+    case write([IPFamily: Command])
+    /// The pod may start, unless a reason is given why its policies cannot be enforced.
+    case admit(uid: String, rejection: String?)
     case wake(Instant)
-    case note(Note)
+    case log(LogMessage)
   }
 
-  public enum Order: Sendable {
+  public enum Command: Sendable {
     case apply([NFTChange])
-    /// Read the kernel's table, and write what differs from this.
+    /// Read the kernel's table, and write the differences from this layout.
     case synchronize(NFTLayout, elements: [String: [NFTElement]])
     case remove
-    /// Ask whether somebody else has written to nftables.
+    /// Check whether another process has changed nftables.
     case check
   }
 
@@ -72,19 +75,19 @@ public struct PolicyCore: Core, Sendable {
     case failed(String)
   }
 
-  private struct OwnPod: Sendable {
+  private struct LocalPodState: Sendable {
     var text: Bytes?
     var addresses: [IPAddress] = []
-    /// An earlier life of the agent has given the pod these addresses.
+    /// The addresses that the previous agent process assigned to the pod.
     var inherited: [IPAddress] = []
-    /// It stays nil in a cluster without policies, where nobody needs the text read.
-    var counted: PolicyPod?
+    /// The parsed pod. It stays nil in a cluster without policies, to avoid the cost of parsing.
+    var parsed: PolicyPod?
   }
 
-  /// Pods wait this long for the first list. It is longer than an election of the store.
-  private static let listPatience = Duration.seconds(3)
+  /// How long pods wait for the first list. It is longer than a store leader election.
+  private static let listTimeout = Duration.seconds(3)
 
-  /// `nameServers` are the addresses at which this node's name server answers.
+  /// `nameServers` are the addresses on which this node's DNS server listens.
   public init(nameServers: [IPAddress], entropy: UInt64) {
     follower = PolicyFollower(entropy: entropy)
     let pod = PolicyPod.nameServer(at: nameServers)
@@ -93,26 +96,26 @@ public struct PolicyCore: Core, Sendable {
 
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     let now = moment.instant
-    for event in events { take(event, now: now, &effects) }
+    for event in events { handle(event, now: now, &effects) }
     if follower.isListed { cache = nil }
-    if let listDue, listDue <= now, let bytes = cache.take() { restore(bytes, &effects) }
+    if let listDeadline, listDeadline <= now, let bytes = cache.take() { restore(bytes, &effects) }
     if let entries = follower.takeCacheUpdate() {
       effects.append(.save(hasPolicies ? CacheFile.encode(entries) : nil))
     }
     if !isLoaded {
-      if let listDue, listDue <= now {
+      if let listDeadline, listDeadline <= now {
         let reason =
           "cannot load network policies from the store; this node has enforced policies before, "
           + "so it does not start pods without them"
         for uid in exchange(&waiting, with: []) {
-          effects.append(.admit(uid: uid, refusal: hadTable ? reason : nil))
+          effects.append(.admit(uid: uid, rejection: hadTable ? reason : nil))
         }
       }
-    } else if underWay == nil {
+    } else if inFlight == nil {
       advance(now: now, &effects)
     }
-    let timeout = isLoaded || waiting.isEmpty && cache == nil ? nil : listDue
-    if let due = [follower.nextDue, timeout, orderDue].compactMap(\.self).min() {
+    let timeout = isLoaded || waiting.isEmpty && cache == nil ? nil : listDeadline
+    if let due = [follower.nextDue, timeout, commandDue].compactMap(\.self).min() {
       effects.append(.wake(due))
     }
   }
@@ -122,33 +125,33 @@ public struct PolicyCore: Core, Sendable {
   private mutating func restore(_ bytes: Bytes, _ effects: inout [Effect]) {
     var text = "ignoring the corrupt disk cache of network policies"
     if let file = CacheFile(decoding: bytes), file.isIntact {
-      take(follower.restore(from: file))
+      apply(follower.restore(from: file))
       usesCache = true
       text = "the store is not responding; using the disk cache of network policies"
     }
-    effects.append(.note(Note(isWarning: true, text: text, fields: [])))
+    effects.append(.log(LogMessage(isWarning: true, text: text, fields: [])))
   }
 
   // MARK: - Events
 
-  private mutating func take(_ event: Event, now: Instant, _ effects: inout [Effect]) {
+  private mutating func handle(_ event: Event, now: Instant, _ effects: inout [Effect]) {
     switch event {
     case .start(let families):
-      (hadTable, listDue) = (!families.isEmpty, now + Self.listPatience)
+      (hadTable, listDeadline) = (!families.isEmpty, now + Self.listTimeout)
       for index in writers.indices where families.contains(writers[index].table.family) {
-        writers[index].distrustKernel()
+        writers[index].invalidateKernelState()
       }
       follower.start(&effects)
     case .cached(let bytes): (cache, hadTable) = (bytes, true)
-    case .tick: take(follower.take(nil, now: now, &effects))
-    case .store(let event): take(follower.take(event, now: now, &effects))
-    case .described(let uid, let text): change(uid) { $0.text = text }
-    case .addressed(let uid, let addresses):
+    case .tick: apply(follower.handle(nil, now: now, &effects))
+    case .store(let event): apply(follower.handle(event, now: now, &effects))
+    case .podUpdated(let uid, let text): change(uid) { $0.text = text }
+    case .addressesChanged(let uid, let addresses):
       change(uid) { ($0.addresses, $0.inherited) = (addresses, addresses) }
     case .attached(let uid, let addresses):
-      // An earlier life's table holds for such a pod, which is only taken up again.
+      // The pod is only being adopted, so the table of the previous agent process still covers it.
       if !isLoaded, pods[uid]?.inherited == addresses {
-        return effects.append(.admit(uid: uid, refusal: nil))
+        return effects.append(.admit(uid: uid, rejection: nil))
       }
       change(uid) { $0.addresses = addresses }
       waiting.append(uid)
@@ -156,25 +159,25 @@ public struct PolicyCore: Core, Sendable {
     }
   }
 
-  private mutating func take(_ records: [PolicyRecord]) {
+  private mutating func apply(_ records: [PolicyRecord]) {
     let hadPolicies = hasPolicies
-    for record in records { changeTables { $0.take(record) } }
+    for record in records { changeTables { $0.apply(record) } }
     if hasPolicies != hadPolicies { for uid in pods.keys.sorted() { change(uid) { _ in } } }
   }
 
-  private mutating func change(_ uid: String, _ body: (inout OwnPod) -> Void) {
-    var pod = pods[uid] ?? OwnPod()
+  private mutating func change(_ uid: String, _ body: (inout LocalPodState) -> Void) {
+    var pod = pods[uid] ?? LocalPodState()
     body(&pod)
-    let old = exchange(&pod.counted, with: hasPolicies ? Self.read(pod) : nil)
-    if let namespace = (old ?? pod.counted)?.namespace {
-      changeTables { $0.put(pod.counted, in: namespace, from: .agent(uid: uid)) }
+    let old = exchange(&pod.parsed, with: hasPolicies ? Self.read(pod) : nil)
+    if let namespace = (old ?? pod.parsed)?.namespace {
+      changeTables { $0.put(pod.parsed, in: namespace, from: .agent(uid: uid)) }
     }
     pods[uid] = pod.text == nil && pod.addresses.isEmpty ? nil : pod
   }
 
-  private static func read(_ pod: OwnPod) -> PolicyPod? {
+  private static func read(_ pod: LocalPodState) -> PolicyPod? {
     guard let text = pod.text, !pod.addresses.isEmpty else { return nil }
-    // The agent runs nothing of a text that is no JSON.
+    // The agent does not run a pod whose JSON is invalid.
     return try? PolicyPod(JSONValue(parsing: text), at: pod.addresses)
   }
 
@@ -184,43 +187,44 @@ public struct PolicyCore: Core, Sendable {
     for index in writers.indices { body(&writers[index].table) }
   }
 
-  // MARK: - Orders
+  // MARK: - Kernel writes
 
-  private var orderDue: Instant? {
-    isLoaded && underWay == nil ? writers.compactMap(\.nextDue).min() : nil
+  private var commandDue: Instant? {
+    isLoaded && inFlight == nil ? writers.compactMap(\.nextDue).min() : nil
   }
 
   private mutating func advance(now: Instant, _ effects: inout [Effect]) {
     let uids = exchange(&waiting, with: [])
-    var orders: [IPFamily: Order] = [:]
+    var commands: [IPFamily: Command] = [:]
     for index in writers.indices {
-      let order = writers[index].nextOrder(now: now)
-      orders[writers[index].table.family] = order
+      let command = writers[index].nextCommand(now: now)
+      commands[writers[index].table.family] = command
     }
-    guard !orders.isEmpty else { return admit(uids, &effects) }
-    underWay = uids
-    effects.append(.write(orders))
+    guard !commands.isEmpty else { return admit(uids, &effects) }
+    inFlight = uids
+    effects.append(.write(commands))
   }
 
   private mutating func finish(
     _ outcomes: [IPFamily: Outcome], now: Instant, _ effects: inout [Effect]
   ) {
-    guard let uids = underWay.take() else { preconditionFailure("no write is under way") }
+    guard let uids = inFlight.take() else { preconditionFailure("no write is under way") }
     for index in writers.indices {
       guard let outcome = outcomes[writers[index].table.family] else { continue }
-      writers[index].take(outcome, now: now, &effects)
+      writers[index].handle(outcome, now: now, &effects)
     }
-    guard writers.contains(where: \.isUndecided) else { return admit(uids, &effects) }
+    guard writers.contains(where: \.isRetryPending) else { return admit(uids, &effects) }
     waiting = uids + waiting
   }
 
-  /// While the kernel refuses a table, only pods that it would not isolate may start.
+  /// Admits or rejects the pods. While the kernel rejects a table, only pods that it would not
+  /// isolate may start.
   private func admit(_ uids: [String], _ effects: inout [Effect]) {
     for uid in uids {
-      let needed = writers.filter { pods[uid]?.counted.map($0.table.isolates) ?? false }
-      let failure = needed.compactMap(\.failure).first
-      let refusal = failure.map { "cannot enforce the pod's network policies: \($0)" }
-      effects.append(.admit(uid: uid, refusal: refusal))
+      let isolating = writers.filter { pods[uid]?.parsed.map($0.table.isolates) ?? false }
+      let failure = isolating.compactMap(\.failure).first
+      let rejection = failure.map { "cannot enforce the pod's network policies: \($0)" }
+      effects.append(.admit(uid: uid, rejection: rejection))
     }
   }
 }

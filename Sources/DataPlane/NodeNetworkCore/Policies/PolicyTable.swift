@@ -4,29 +4,29 @@ import NetworkModel
 
 /// The nftables table with which a node enforces network policies for its own pods, in one family.
 ///
-/// A policy is in force here only while it selects one of them. A changed pod is counted out of its
-/// sets as it was and into them as it is, so it costs one look at each peer that is in force.
+/// A policy is active only while it selects one of these pods. A changed pod is removed from its
+/// old sets and added to its new ones, so the cost is one check for each peer of an active policy.
 struct PolicyTable: Sendable {
   let family: IPFamily
-  /// They are keyed by namespace, and then by name.
+  /// The policies by namespace, and then by name.
   private var policies: [String: [String: PolicyRules]] = [:]
   private var namespaces: [String: [String: String]] = [:]
-  /// They are keyed by namespace. The node's own pods are here twice once the store knows them.
+  /// The pods by namespace. A local pod appears twice once the store also reports it.
   private var pods: [String: [Source: PolicyPod]] = [:]
-  /// These are in the order of their names. Their peers and named ports are counted in `contents`.
-  private var inForce: [PolicyRules] = []
+  /// The active policies, sorted by name. Their peers and named ports are counted in `contents`.
+  private var activePolicies: [PolicyRules] = []
   private var namedPorts: Set<NFTSet> = []
-  private var mayChangeForce = false
+  private var activePoliciesMayChange = false
   private var contents = SetContents()
-  /// This is as of the last `takeChanges`.
+  /// The layout as of the last `takeChanges`.
   private(set) var layout: NFTLayout
 
-  /// Says who has told of a pod.
+  /// The origin of a pod's data.
   enum Source: Hashable, Sendable {
     case store(name: String)
     /// The pod runs on this node.
     case agent(uid: String)
-    /// The pod stands for this node's name server.
+    /// A synthetic pod that represents this node's DNS server.
     case settings
   }
 
@@ -37,27 +37,28 @@ struct PolicyTable: Sendable {
 
   var hasPolicies: Bool { !policies.isEmpty }
 
-  /// No policy selects a pod of this node, as of the last `takeChanges`: the kernel needs no table.
-  var isEmpty: Bool { inForce.isEmpty }
+  /// Whether no policy selects a local pod, as of the last `takeChanges`. The kernel then needs no
+  /// table.
+  var isEmpty: Bool { activePolicies.isEmpty }
 
-  /// Returns the elements of the layout's sets by their names, as of the last `takeChanges`.
+  /// The elements of the layout's sets by set name, as of the last `takeChanges`.
   var elements: [String: [NFTElement]] { contents.all }
 
   func isolates(_ pod: PolicyPod) -> Bool {
-    pod.addresses.contains { contents.contains($0.twice, in: IsolationRules.selves) }
+    pod.addresses.contains { contents.contains($0.hairpinElement, in: IsolationRules.hairpin) }
   }
 
   // MARK: - Changes
 
-  mutating func take(_ record: PolicyRecord) {
+  mutating func apply(_ record: PolicyRecord) {
     switch record {
     case .pod(let namespace, let name, let pod): put(pod, in: namespace, from: .store(name: name))
     case .namespace(let name, let labels):
       guard namespaces[name] != labels else { return }
-      let own = (pods[name] ?? [:]).values
-      for pod in own { countAsPeer(-1, pod) }
+      let namespacePods = (pods[name] ?? [:]).values
+      for pod in namespacePods { countAsPeer(-1, pod) }
       namespaces[name] = labels
-      for pod in own { countAsPeer(1, pod) }
+      for pod in namespacePods { countAsPeer(1, pod) }
     case .policy(let namespace, let name, let policy):
       let old = policies[namespace]?[name]
       guard old?.policy != policy else { return }
@@ -68,7 +69,7 @@ struct PolicyTable: Sendable {
         if let old { countAsSubject(-1, pod, of: old) }
         if let new { countAsSubject(1, pod, of: new) }
       }
-      mayChangeForce = true
+      activePoliciesMayChange = true
       policies[namespace, default: [:]][name] = new
       if policies[namespace]?.isEmpty == true { policies[namespace] = nil }
     }
@@ -77,96 +78,104 @@ struct PolicyTable: Sendable {
   private func unusedVariant(for policy: NetworkPolicy) -> Int {
     let name = PolicyRules.shortName(policy.name)
     guard name != policy.name else { return 0 }
-    let alike = (policies[policy.namespace] ?? [:]).filter { PolicyRules.shortName($0.key) == name }
-    return alike.values.map { $0.variant + 1 }.max() ?? 0
+    let colliding = (policies[policy.namespace] ?? [:]).filter {
+      PolicyRules.shortName($0.key) == name
+    }
+    return colliding.values.map { $0.variant + 1 }.max() ?? 0
   }
 
-  /// Takes a pod that came or changed or, where `pod` is nil, went.
+  /// Adds or updates a pod, or removes it if `pod` is nil.
   mutating func put(_ pod: PolicyPod?, in namespace: String, from source: Source) {
     let (old, pod) = (pods[namespace]?[source], pod?.narrowed(to: family))
     guard old != pod else { return }
-    // In before out, so that a set that keeps the pod never seems to be empty.
-    for case (let sign, let pod?) in [(1, pod), (-1, old)] {
-      countAsPeer(sign, pod)
+    // Add before removing, so that a set that retains the pod is never temporarily empty.
+    for case (let delta, let pod?) in [(1, pod), (-1, old)] {
+      countAsPeer(delta, pod)
       guard case .agent = source else { continue }
-      for rules in (policies[namespace] ?? [:]).values { countAsSubject(sign, pod, of: rules) }
+      for rules in (policies[namespace] ?? [:]).values { countAsSubject(delta, pod, of: rules) }
     }
     pods[namespace, default: [:]][source] = pod
     if pods[namespace]?.isEmpty == true { pods[namespace] = nil }
   }
 
-  /// Returns the transaction that leads from the table of the last call to that of now.
+  /// Returns the nftables transaction for the changes since the last call.
   mutating func takeChanges() -> [NFTChange] {
-    guard mayChangeForce else { return contents.takeChanges(without: []) }
-    mayChangeForce = false
+    guard activePoliciesMayChange else { return contents.takeChanges(without: []) }
+    activePoliciesMayChange = false
     let before = layout
-    updateForce()
-    layout = IsolationRules.layout(inForce, family: family)
-    let gone = Set(before.sets.map(\.name)).subtracting(layout.sets.map(\.name))
-    return layout.changes(from: before) + contents.takeChanges(without: gone)
+    updateActivePolicies()
+    layout = IsolationRules.layout(activePolicies, family: family)
+    let removedSets = Set(before.sets.map(\.name)).subtracting(layout.sets.map(\.name))
+    return layout.changes(from: before) + contents.takeChanges(without: removedSets)
   }
 
   // MARK: - Counting
 
-  private mutating func updateForce() {
-    let wanted = policies.values.flatMap(\.values).filter { !contents.isEmpty($0.subjects) }
+  private mutating func updateActivePolicies() {
+    let desired = policies.values.flatMap(\.values).filter { !contents.isEmpty($0.subjects) }
       .sorted { $0.subjects.name < $1.subjects.name }
-    let old = Dictionary(inForce.map { ($0.subjects.name, $0.policy) }) { first, _ in first }
-    let kept = Set(wanted.filter { old[$0.subjects.name] == $0.policy }.map(\.subjects.name))
-    let ports = Set(wanted.flatMap(\.namedPorts))
+    let old = Dictionary(activePolicies.map { ($0.subjects.name, $0.policy) }) { first, _ in first }
+    let unchanged = Set(desired.filter { old[$0.subjects.name] == $0.policy }.map(\.subjects.name))
+    let ports = Set(desired.flatMap(\.namedPorts))
     let changes = [
-      (-1, inForce.filter { !kept.contains($0.subjects.name) }, namedPorts.subtracting(ports)),
-      (1, wanted.filter { !kept.contains($0.subjects.name) }, ports.subtracting(namedPorts)),
+      (
+        -1, activePolicies.filter { !unchanged.contains($0.subjects.name) },
+        namedPorts.subtracting(ports)
+      ),
+      (1, desired.filter { !unchanged.contains($0.subjects.name) }, ports.subtracting(namedPorts)),
     ]
-    for (sign, policies, ports) in changes where !policies.isEmpty {
-      for pod in pods.values.flatMap(\.values) { countAsPeer(sign, pod, of: policies, ports) }
+    for (delta, policies, ports) in changes where !policies.isEmpty {
+      for pod in pods.values.flatMap(\.values) { countAsPeer(delta, pod, of: policies, ports) }
     }
-    (inForce, namedPorts) = (wanted, ports)
+    (activePolicies, namedPorts) = (desired, ports)
   }
 
-  private mutating func countAsSubject(_ sign: Int, _ pod: PolicyPod, of rules: PolicyRules) {
+  private mutating func countAsSubject(_ delta: Int, _ pod: PolicyPod, of rules: PolicyRules) {
     guard rules.policy.selects(pod) else { return }
     let wasEmpty = contents.isEmpty(rules.subjects)
-    contents.count(sign, pod.elements, in: rules.subjects)
-    if wasEmpty || contents.isEmpty(rules.subjects) { mayChangeForce = true }
-    contents.count(sign, pod.addresses.map(\.twice), in: IsolationRules.selves)
+    contents.count(delta, pod.elements, in: rules.subjects)
+    if wasEmpty || contents.isEmpty(rules.subjects) { activePoliciesMayChange = true }
+    contents.count(delta, pod.addresses.map(\.hairpinElement), in: IsolationRules.hairpin)
     for direction in NetworkPolicy.Direction.allCases where rules.policy.rules(direction) != nil {
-      contents.count(sign, pod.elements, in: IsolationRules.isolated(direction))
+      contents.count(delta, pod.elements, in: IsolationRules.isolated(direction))
     }
   }
 
-  private mutating func countAsPeer(_ sign: Int, _ pod: PolicyPod) {
-    countAsPeer(sign, pod, of: inForce, namedPorts)
+  private mutating func countAsPeer(_ delta: Int, _ pod: PolicyPod) {
+    countAsPeer(delta, pod, of: activePolicies, namedPorts)
   }
 
   private mutating func countAsPeer(
-    _ sign: Int, _ pod: PolicyPod, of policies: [PolicyRules], _ ports: Set<NFTSet>
+    _ delta: Int, _ pod: PolicyPod, of policies: [PolicyRules], _ ports: Set<NFTSet>
   ) {
     let labels = namespaces[pod.namespace]
     for rules in policies {
       for (set, group) in rules.peers where group.contains(pod, namespaceLabels: labels) {
-        contents.count(sign, pod.elements, in: set)
+        contents.count(delta, pod.elements, in: set)
       }
     }
     for port in pod.ports where !ports.isEmpty {
       let set = PolicyRules.namedPort(port.transport, port.name)
       guard ports.contains(set) else { continue }
-      contents.count(sign, pod.elements.map { NFTElement($0.key.and(port: port.number)) }, in: set)
+      contents.count(
+        delta, pod.elements.map { NFTElement($0.key.appending(port: port.number)) }, in: set)
     }
   }
 }
 
 extension PolicyPod {
-  fileprivate var elements: [NFTElement] { addresses.map { NFTElement(NFTTuple().and($0)) } }
+  fileprivate var elements: [NFTElement] { addresses.map { NFTElement(NFTTuple().appending($0)) } }
 
-  /// Returns the pod with its addresses of one family, or nil if it has none of these.
+  /// Returns the pod with only its addresses of one family, or nil if it has none.
   fileprivate func narrowed(to family: IPFamily) -> PolicyPod? {
-    let own = addresses.filter { $0.family == family }
-    guard !own.isEmpty else { return nil }
-    return PolicyPod(namespace: namespace, addresses: own, labels: labels, ports: ports)
+    let matching = addresses.filter { $0.family == family }
+    guard !matching.isEmpty else { return nil }
+    return PolicyPod(namespace: namespace, addresses: matching, labels: labels, ports: ports)
   }
 }
 
 extension IPAddress {
-  fileprivate var twice: NFTElement { NFTElement(NFTTuple().and(self).and(self)) }
+  fileprivate var hairpinElement: NFTElement {
+    NFTElement(NFTTuple().appending(self).appending(self))
+  }
 }

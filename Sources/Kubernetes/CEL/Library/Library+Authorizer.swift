@@ -1,10 +1,10 @@
 import Base
 
-/// What an expression asks of `authorizer`: whether somebody may do something.
+/// An authorization check that an expression performs with `authorizer`.
 public struct AuthorizerQuery: Hashable, Sendable {
-  /// The question is about this service account. If it is nil, it is about the request's user.
+  /// The service account to check, or nil for the request's user.
   public var account: Account?
-  /// The question is about this path if there is one, and else about the resource.
+  /// The non-resource path to check, or nil to check the resource.
   public var path: String?
   public var group = ""
   public var resource = ""
@@ -18,93 +18,101 @@ public struct AuthorizerQuery: Hashable, Sendable {
     public let name: String
   }
 
-  /// An authorizer returns why it allows something, or nil if it does not allow it.
+  /// Returns the reason that the action is allowed, or nil if it is not allowed.
   public typealias Authorizer = @Sendable (AuthorizerQuery) -> String?
 
   public init() {}
 }
 
-/// An expression builds its question call by call. Each stage is a type of its own, so that the
-/// checker refuses `authorizer.check('get')`.
+/// An expression builds its query with a chain of calls. Each stage has its own type, so that the
+/// checker rejects `authorizer.check('get')`.
 private protocol QueryStage: Sendable {
   static var typeName: String { get }
 }
 
-private enum Start: QueryStage { static let typeName = "kubernetes.authorization.Authorizer" }
-private enum OfPath: QueryStage { static let typeName = "kubernetes.authorization.PathCheck" }
-private enum OfGroup: QueryStage { static let typeName = "kubernetes.authorization.GroupCheck" }
-private enum OfResource: QueryStage {
+private enum InitialStage: QueryStage {
+  static let typeName = "kubernetes.authorization.Authorizer"
+}
+private enum PathStage: QueryStage { static let typeName = "kubernetes.authorization.PathCheck" }
+private enum GroupStage: QueryStage { static let typeName = "kubernetes.authorization.GroupCheck" }
+private enum ResourceStage: QueryStage {
   static let typeName = "kubernetes.authorization.ResourceCheck"
 }
 
-private struct Draft<Stage: QueryStage>: OpaqueValue {
+private struct QueryBuilder<Stage: QueryStage>: OpaqueValue {
   static var typeName: String { Stage.typeName }
 
-  let question: AuthorizerQuery
+  let query: AuthorizerQuery
   let authorizer: AuthorizerQuery.Authorizer
 
-  static func == (left: Draft, right: Draft) -> Bool { left.question == right.question }
+  static func == (left: QueryBuilder, right: QueryBuilder) -> Bool { left.query == right.query }
 }
 
 private struct Decision: OpaqueValue {
   static let typeName = "kubernetes.authorization.Decision"
 
-  let grant: String?
+  let allowReason: String?
 }
 
-extension ValueType {
-  /// The variable `authorizer` has this type.
-  public static let authorizer = Draft<Start>.type
-  /// The variable `authorizer.requestResource` has this type.
-  public static let resourceCheck = Draft<OfResource>.type
+extension CELType {
+  /// The type of the variable `authorizer`.
+  public static let authorizer = QueryBuilder<InitialStage>.type
+  /// The type of the variable `authorizer.requestResource`.
+  public static let resourceCheck = QueryBuilder<ResourceStage>.type
 }
 
 extension Value {
   public static func authorizer(_ authorizer: @escaping AuthorizerQuery.Authorizer) -> Value {
-    .opaque(Draft<Start>(question: AuthorizerQuery(), authorizer: authorizer))
+    .opaque(QueryBuilder<InitialStage>(query: AuthorizerQuery(), authorizer: authorizer))
   }
 
-  /// Makes a question about a resource that only lacks its verb.
+  /// Creates a resource check that lacks only its verb.
   public static func resourceCheck(
-    _ question: AuthorizerQuery, _ authorizer: @escaping AuthorizerQuery.Authorizer
+    _ query: AuthorizerQuery, _ authorizer: @escaping AuthorizerQuery.Authorizer
   ) -> Value {
-    .opaque(Draft<OfResource>(question: question, authorizer: authorizer))
+    .opaque(QueryBuilder<ResourceStage>(query: query, authorizer: authorizer))
   }
 }
 
 extension Library {
-  /// It has the functions of `kubernetes`, and those of `authorizer`.
+  /// The `kubernetes` library plus the functions of `authorizer`.
   public static let admission: Library = {
     var library = Library.kubernetes
     library.addAuthorizer()
     return library
   }()
 
-  /// Kubernetes prices a check so that an expression can afford two.
+  /// The cost of a check. As in Kubernetes, an expression's budget allows two checks.
   private static let checkCost = 350_000.0
 
   private mutating func addAuthorizer() {
-    addStep(".path", from: Start.self, to: OfPath.self) { $0.path = $1 }
-    addStep(".group", from: Start.self, to: OfGroup.self) { $0.group = $1 }
-    addStep(".resource", from: OfGroup.self, to: OfResource.self) { $0.resource = $1 }
-    addStep(".subresource", from: OfResource.self, to: OfResource.self) { $0.subresource = $1 }
-    addStep(".namespace", from: OfResource.self, to: OfResource.self) { $0.namespace = $1 }
-    addStep(".name", from: OfResource.self, to: OfResource.self) { $0.name = $1 }
+    addStep(".path", from: InitialStage.self, to: PathStage.self) { $0.path = $1 }
+    addStep(".group", from: InitialStage.self, to: GroupStage.self) { $0.group = $1 }
+    addStep(".resource", from: GroupStage.self, to: ResourceStage.self) { $0.resource = $1 }
+    addStep(".subresource", from: ResourceStage.self, to: ResourceStage.self) {
+      $0.subresource = $1
+    }
+    addStep(".namespace", from: ResourceStage.self, to: ResourceStage.self) { $0.namespace = $1 }
+    addStep(".name", from: ResourceStage.self, to: ResourceStage.self) { $0.name = $1 }
     // RBAC grants nothing by a selector, so these two cannot change a decision.
     for name in [".fieldSelector", ".labelSelector"] {
-      addStep(name, from: OfResource.self, to: OfResource.self) { _, _ in }
+      addStep(name, from: ResourceStage.self, to: ResourceStage.self) { _, _ in }
     }
     add(".serviceAccount", [.authorizer, .string, .string], .authorizer) { arguments in
-      var question = AuthorizerQuery()
-      question.account = .init(namespace: arguments.text(1), name: arguments.text(2))
-      let authorizer = arguments.opaque(0, Draft<Start>.self).authorizer
-      return .opaque(Draft<Start>(question: question, authorizer: authorizer))
+      var query = AuthorizerQuery()
+      query.account = .init(namespace: arguments.text(1), name: arguments.text(2))
+      let authorizer = arguments.opaque(0, QueryBuilder<InitialStage>.self).authorizer
+      return .opaque(QueryBuilder<InitialStage>(query: query, authorizer: authorizer))
     }
-    addCheck(of: OfPath.self)
-    addCheck(of: OfResource.self)
-    add(".allowed", [Decision.type], .bool) { .bool($0.opaque(0, Decision.self).grant != nil) }
-    add(".reason", [Decision.type], .string) { Value($0.opaque(0, Decision.self).grant ?? "") }
-    // Decisions are made from a view in memory, which cannot fail.
+    addCheck(of: PathStage.self)
+    addCheck(of: ResourceStage.self)
+    add(".allowed", [Decision.type], .bool) {
+      .bool($0.opaque(0, Decision.self).allowReason != nil)
+    }
+    add(".reason", [Decision.type], .string) {
+      Value($0.opaque(0, Decision.self).allowReason ?? "")
+    }
+    // Decisions use an in-memory view, so they cannot fail.
     add(".errored", [Decision.type], .bool) { _ in .bool(false) }
     add(".error", [Decision.type], .string) { _ in Value("") }
   }
@@ -113,20 +121,22 @@ extension Library {
     _ name: String, from: From.Type, to: To.Type,
     _ change: @escaping @Sendable (inout AuthorizerQuery, String) -> Void
   ) {
-    add(name, [Draft<From>.type, .string], Draft<To>.type) { arguments in
-      let draft = arguments.opaque(0, Draft<From>.self)
-      var question = draft.question
-      change(&question, arguments.text(1))
-      return .opaque(Draft<To>(question: question, authorizer: draft.authorizer))
+    add(name, [QueryBuilder<From>.type, .string], QueryBuilder<To>.type) { arguments in
+      let builder = arguments.opaque(0, QueryBuilder<From>.self)
+      var query = builder.query
+      change(&query, arguments.text(1))
+      return .opaque(QueryBuilder<To>(query: query, authorizer: builder.authorizer))
     }
   }
 
   private mutating func addCheck<Stage: QueryStage>(of stage: Stage.Type) {
-    add(".check", [Draft<Stage>.type, .string], Decision.type, cost: { _ in Self.checkCost }) {
-      let draft = $0.opaque(0, Draft<Stage>.self)
-      var question = draft.question
-      question.verb = $0.text(1)
-      return .opaque(Decision(grant: draft.authorizer(question)))
+    add(
+      ".check", [QueryBuilder<Stage>.type, .string], Decision.type, cost: { _ in Self.checkCost }
+    ) {
+      let builder = $0.opaque(0, QueryBuilder<Stage>.self)
+      var query = builder.query
+      query.verb = $0.text(1)
+      return .opaque(Decision(allowReason: builder.authorizer(query)))
     }
   }
 }

@@ -1,11 +1,12 @@
 public import Objects
 
-/// A quantity such as `1.5Gi`, as expressions have it.
+/// The CEL value of a quantity such as `1.5Gi`.
 private struct QuantityValue: OpaqueValue, CustomStringConvertible {
   static let typeName = "kubernetes.Quantity"
 
   let amount: Quantity
-  /// Kubernetes takes a fraction with a binary suffix for no integer, whatever it comes to.
+  /// Whether the quantity has a fraction and a binary suffix. Kubernetes never treats such a value
+  /// as an integer.
   var hasFraction = false
 
   static func == (left: Self, right: Self) -> Bool { left.amount == right.amount }
@@ -13,7 +14,7 @@ private struct QuantityValue: OpaqueValue, CustomStringConvertible {
   var description: String { "\(amount)" }
 
   var integer: Int64? {
-    !hasFraction && amount.isWhole && Quantity(amount.value) == amount ? amount.value : nil
+    !hasFraction && amount.isInteger && Quantity(amount.value) == amount ? amount.value : nil
   }
 }
 
@@ -21,19 +22,21 @@ extension Value {
   public init(quantity: Quantity) { self = .opaque(QuantityValue(amount: quantity)) }
 }
 
-extension ValueType {
+extension CELType {
   public static let quantity = QuantityValue.type
 }
 
 extension Library {
   mutating func addQuantities() {
     let type = QuantityValue.type
-    @Sendable func own(_ arguments: Arguments, _ index: Int = 0) -> QuantityValue {
+    @Sendable func quantityArgument(_ arguments: Arguments, _ index: Int = 0) -> QuantityValue {
       arguments.opaque(index, QuantityValue.self)
     }
-    add("isQuantity", [.string], .bool, cost: Self.onePass) { .bool(Quantity($0.text(0)) != nil) }
-    add("quantity", [.string], type, cost: Self.onePass, growth: .likeFirst) {
-      arguments throws(EvaluationError) in
+    add("isQuantity", [.string], .bool, cost: Self.traversalCost) {
+      .bool(Quantity($0.text(0)) != nil)
+    }
+    add("quantity", [.string], type, cost: Self.traversalCost, resultSize: .likeFirst) {
+      arguments throws(CELRuntimeError) in
       let text = arguments.text(0)
       guard let amount = Quantity(text) else {
         throw .failed(
@@ -44,27 +47,37 @@ extension Library {
         QuantityValue(amount: amount, hasFraction: text.contains(".") && text.hasSuffix("i")))
     }
     add("sign", [type], .int) {
-      .int(own($0).amount.isZero ? 0 : own($0).amount.isNegative ? -1 : 1)
+      .int(quantityArgument($0).amount.isZero ? 0 : quantityArgument($0).amount.isNegative ? -1 : 1)
     }
-    add(".isInteger", [type], .bool) { .bool(own($0).integer != nil) }
-    add(".asInteger", [type], .int) { arguments throws(EvaluationError) in
-      guard let number = own(arguments).integer else {
+    add(".isInteger", [type], .bool) { .bool(quantityArgument($0).integer != nil) }
+    add(".asInteger", [type], .int) { arguments throws(CELRuntimeError) in
+      guard let number = quantityArgument(arguments).integer else {
         throw .failed("cannot convert value to integer")
       }
       return .int(number)
     }
-    add(".asApproximateFloat", [type], .double) { .double(own($0).amount.approximation) }
-    add(".isLessThan", [type, type], .bool) { .bool(own($0).amount < own($0, 1).amount) }
-    add(".isGreaterThan", [type, type], .bool) { .bool(own($0).amount > own($0, 1).amount) }
+    add(".asApproximateFloat", [type], .double) {
+      .double(quantityArgument($0).amount.approximation)
+    }
+    add(".isLessThan", [type, type], .bool) {
+      .bool(quantityArgument($0).amount < quantityArgument($0, 1).amount)
+    }
+    add(".isGreaterThan", [type, type], .bool) {
+      .bool(quantityArgument($0).amount > quantityArgument($0, 1).amount)
+    }
     add(".compareTo", [type, type], .int) {
-      .int(own($0) == own($0, 1) ? 0 : own($0).amount < own($0, 1).amount ? -1 : 1)
+      .int(
+        quantityArgument($0) == quantityArgument($0, 1)
+          ? 0 : quantityArgument($0).amount < quantityArgument($0, 1).amount ? -1 : 1)
     }
     for other in [type, .int] {
       for name in [".add", ".sub"] {
-        add(name, [type, other], type, growth: .likeFirst) { arguments throws(EvaluationError) in
+        add(name, [type, other], type, resultSize: .likeFirst) {
+          arguments throws(CELRuntimeError) in
           let (left, right) = (
-            own(arguments),
-            other == .int ? QuantityValue(amount: Quantity(arguments.int(1))) : own(arguments, 1)
+            quantityArgument(arguments),
+            other == .int
+              ? QuantityValue(amount: Quantity(arguments.int(1))) : quantityArgument(arguments, 1)
           )
           guard
             let amount = name == ".add"
@@ -81,7 +94,7 @@ extension Library {
 }
 
 extension Quantity {
-  /// It goes by the finest unit that still holds the number.
+  /// The approximate value, computed from the smallest unit that does not overflow.
   fileprivate var approximation: Double {
     let scaled = [(nanoValue, 1e9), (milliValue, 1e3)].first { $0.0 != .max && $0.0 != .min }
     return scaled.map { Double($0) / $1 } ?? Double(value)

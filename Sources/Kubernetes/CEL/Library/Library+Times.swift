@@ -1,7 +1,8 @@
 import Base
 
 extension Library {
-  /// Adds the parts of timestamps and durations. A zone is `UTC` or an offset such as `+02:00`.
+  /// Adds the accessors for timestamps and durations. A zone is `UTC` or an offset such as
+  /// `+02:00`.
   mutating func addTimes() {
     let day: Int64 = 86_400
     let parts: [(String, @Sendable (CivilTime, _ seconds: Int64) -> Int64)] = [
@@ -20,15 +21,16 @@ extension Library {
       ("getMilliseconds", { time, _ in Int64(time.millisecond) }),
     ]
     for (name, part) in parts {
-      for parameters in [[ValueType.timestamp], [.timestamp, .string]] {
-        add("." + name, parameters, .int) { arguments throws(EvaluationError) in
+      for parameters in [[CELType.timestamp], [.timestamp, .string]] {
+        add("." + name, parameters, .int) { arguments throws(CELRuntimeError) in
           let zone = parameters.count == 2 ? arguments.text(1) : "UTC"
           guard let offset = zone == "UTC" ? 0 : Timestamp.offset(of: zone) else {
             throw .failed("unknown time zone \(zone)")
           }
           let time = arguments.timestamp(0)
           let local = WallTime(
-            milliseconds: (time.seconds + offset) * 1000 + Int64(time.partOfSecond / 1_000_000))
+            milliseconds: (time.seconds + offset) * 1000
+              + Int64(time.subsecondNanoseconds / 1_000_000))
           return .int(part(CivilTime(local), time.seconds + offset))
         }
       }
@@ -41,7 +43,7 @@ extension Library {
     }
   }
 
-  /// It counts from 0.
+  /// Returns the zero-based day of the year.
   private static func dayOfYear(_ time: CivilTime) -> Int64 {
     let isLeap = time.year % 4 == 0 && (time.year % 100 != 0 || time.year % 400 == 0)
     let months = [31, isLeap ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30]

@@ -3,22 +3,22 @@ import Base
 /// The functions that expressions may call.
 public struct Library: Sendable {
   private var overloads: [String: [Overload]] = [:]
-  /// Expressions may name these types.
+  /// The names of the opaque types that expressions may reference.
   private(set) var opaqueTypes: Set<String> = []
   /// The types that `Type{field: value}` can create, together with those named `Type.*`.
   var structures: Set<String> = []
   /// Whether `cel.bind` is available.
   var hasBindings = false
 
-  /// CEL's own functions, and those that Kubernetes adds for strings, lists, sets, optional values,
-  /// URLs, quantities, addresses, named formats and semantic versions.
+  /// The CEL built-in functions, and those that Kubernetes adds for strings, lists, sets, optional
+  /// values, URLs, quantities, addresses, named formats and semantic versions.
   public static let kubernetes: Library = {
     var library = Library()
     library.addOperators()
     library.addArithmetic()
     library.addConversions()
     library.addTimes()
-    library.addTexts()
+    library.addStrings()
     library.addPatterns()
     library.addLists()
     library.addListTransforms()
@@ -33,15 +33,17 @@ public struct Library: Sendable {
 
   subscript(name: String) -> [Overload]? { overloads[name] }
 
-  /// Adds a function. One whose name begins with a dot is called on its first parameter:
+  /// Adds a function. A name that starts with a dot declares a method of the first parameter:
   /// `a.size()`.
   mutating func add(
-    _ name: String, _ parameters: [ValueType], _ result: ValueType,
-    cost: @escaping Overload.Measure = { _ in 1 },
-    growth: Overload.Growth = .unknown, _ body: @escaping Overload.Body
+    _ name: String, _ parameters: [CELType], _ result: CELType,
+    cost: @escaping Overload.SizeFunction = { _ in 1 },
+    resultSize: Overload.ResultSize = .unknown, _ body: @escaping Overload.Body
   ) {
     add(
-      name, Overload(parameters: parameters, result: result, cost: cost, growth: growth, body: body)
+      name,
+      Overload(
+        parameters: parameters, result: result, cost: cost, resultSize: resultSize, body: body)
     )
   }
 
@@ -52,80 +54,84 @@ public struct Library: Sendable {
     if case .opaque(let type) = overload.result { opaqueTypes.insert(type) }
   }
 
-  /// Adds a function that makes an opaque value of a string, and one that tells whether it can.
-  mutating func addReading<Kind: OpaqueValue>(
-    _ name: String, test: String, growth: Overload.Growth = .atMost { _ in 1 },
-    _ read: @escaping @Sendable (String) throws(EvaluationError) -> Kind
+  /// Adds a function that parses a string into an opaque value, and one that tests whether a string
+  /// is valid.
+  mutating func addParser<Kind: OpaqueValue>(
+    _ name: String, test: String, resultSize: Overload.ResultSize = .atMost { _ in 1 },
+    _ parse: @escaping @Sendable (String) throws(CELRuntimeError) -> Kind
   ) {
-    addUnestimatedPass(name, [.string], Kind.type, growth: growth) {
-      arguments throws(EvaluationError) in
-      .opaque(try read(arguments.text(0)))
+    addWithRuntimeCost(name, [.string], Kind.type, resultSize: resultSize) {
+      arguments throws(CELRuntimeError) in
+      .opaque(try parse(arguments.text(0)))
     }
-    addUnestimatedPass(test, [.string], .bool) { arguments in
-      .bool((try? read(arguments.text(0))) != nil)
+    addWithRuntimeCost(test, [.string], .bool) { arguments in
+      .bool((try? parse(arguments.text(0))) != nil)
     }
   }
 
-  /// Adds a function that goes once through its first argument, but which Kubernetes estimates at
-  /// 1. Definitions rely on that estimate, so the pass is paid for only when the function runs.
-  mutating func addUnestimatedPass(
-    _ name: String, _ parameters: [ValueType], _ result: ValueType,
-    growth: Overload.Growth = .unknown, _ body: @escaping Overload.Body
+  /// Adds a function that traverses its first argument once, but for which Kubernetes estimates a
+  /// constant cost of 1.
+  /// Definitions rely on that estimate, so the traversal is charged only at run time.
+  mutating func addWithRuntimeCost(
+    _ name: String, _ parameters: [CELType], _ result: CELType,
+    resultSize: Overload.ResultSize = .unknown, _ body: @escaping Overload.Body
   ) {
-    var overload = Overload(parameters: parameters, result: result, growth: growth, body: body)
-    overload.furtherCost = { max(0, Cost.ofPass(over: $0[0].extent) - 1) }
+    var overload = Overload(
+      parameters: parameters, result: result, resultSize: resultSize, body: body)
+    overload.runtimeCost = { max(0, Cost.ofTraversal(over: $0[0].size) - 1) }
     add(name, overload)
   }
 
-  /// This is the cost of a function that goes once through its first argument.
-  static let onePass: Overload.Measure = { Cost.ofPass(over: $0[0]) }
+  /// The cost of a function that traverses its first argument once.
+  static let traversalCost: Overload.SizeFunction = { Cost.ofTraversal(over: $0[0]) }
 }
 
-/// One signature of a function, with what it does and what that costs.
+/// One signature of a function, with its implementation and its cost.
 struct Overload: Sendable {
-  typealias Body = @Sendable (Arguments) throws(EvaluationError) -> Value
-  /// It takes the extents of the arguments, or their bounds.
-  typealias Measure = @Sendable ([Double]) -> Double
+  typealias Body = @Sendable (Arguments) throws(CELRuntimeError) -> Value
+  /// A function of the sizes of the arguments, or of their upper bounds.
+  typealias SizeFunction = @Sendable ([Double]) -> Double
 
-  let parameters: [ValueType]
-  let result: ValueType
+  let parameters: [CELType]
+  let result: CELType
   var isMember = false
-  var cost: Measure = { _ in 1 }
-  /// A part of the cost that only the values tell, and so no estimate has.
-  var furtherCost: (@Sendable ([Value]) -> Double)?
-  var growth = Growth.unknown
-  var preparation: Preparation?
+  var cost: SizeFunction = { _ in 1 }
+  /// An additional cost that depends on the argument values, and so is not part of the estimate.
+  var runtimeCost: (@Sendable ([Value]) -> Double)?
+  var resultSize = ResultSize.unknown
+  var specializer: Specializer?
   var body: Body
 
-  /// Says how large the result is at most.
-  enum Growth: Sendable {
+  /// The upper bound on the size of the result.
+  enum ResultSize: Sendable {
     case unknown, likeFirst, itemOfFirst, sum
-    /// The result is the pieces of a text, or the text that is made of a list of pieces.
+    /// The result is the parts of a split string, or the string joined from a list.
     case split, joined
-    /// The items of such a list are no larger than the first argument.
-    case atMost(Measure)
+    /// A bound computed from the argument sizes. The items of a list are no larger than the first
+    /// argument.
+    case atMost(SizeFunction)
   }
 
-  /// Makes a body for calls in which one argument is a constant.
-  struct Preparation: Sendable {
+  /// Creates a specialized body for calls in which one argument is a constant.
+  struct Specializer: Sendable {
     let argument: Int
-    /// The fault says this where `make` throws; nil takes the error's own words.
-    var refusal: String?
-    let make: @Sendable (Value) throws(EvaluationError) -> Body
+    /// The compile error message if `make` throws. If nil, the thrown error's description is used.
+    var errorMessage: String?
+    let make: @Sendable (Value) throws(CELRuntimeError) -> Body
   }
 
-  /// Makes one that only the checker uses.
-  static func signature(_ parameters: [ValueType], _ result: ValueType, isMember: Bool = false)
+  /// Returns an overload without an implementation, for use by the checker only.
+  static func signature(_ parameters: [CELType], _ result: CELType, isMember: Bool = false)
     -> Overload
   {
     Overload(parameters: parameters, result: result, isMember: isMember) {
-      _ throws(EvaluationError) in throw .noOverload
+      _ throws(CELRuntimeError) in throw .noOverload
     }
   }
 
-  /// Returns nil where arguments of these types do not fit.
-  func result(for arguments: [ValueType]) -> ValueType? {
-    var bindings: [String: ValueType] = [:]
+  /// Returns the result type, or nil if arguments of these types do not match.
+  func result(for arguments: [CELType]) -> CELType? {
+    var bindings: [String: CELType] = [:]
     guard arguments.count == parameters.count,
       zip(parameters, arguments).allSatisfy({ $0.accepts($1, &bindings) })
     else { return nil }
@@ -133,12 +139,13 @@ struct Overload: Sendable {
   }
 }
 
-extension ValueType {
+extension CELType {
   static let first = parameter("A")
   static let second = parameter("B")
 }
 
-/// The arguments of a call. They fit its overload's parameters, so each is asked for by its type.
+/// The arguments of a call. They match the overload's parameters, so the typed accessors do not
+/// fail.
 struct Arguments {
   let values: [Value]
 
@@ -155,8 +162,8 @@ struct Arguments {
     if case .double(let number) = values[index] { number } else { mismatch(index) }
   }
 
-  /// Returns an `int`, a `uint`, or the nanoseconds of a time, with room to calculate.
-  func wide(_ index: Int) -> Int128 {
+  /// Returns an `int`, a `uint`, or the nanoseconds of a time, widened to avoid overflow.
+  func int128(_ index: Int) -> Int128 {
     switch values[index] {
     case .int(let number), .duration(let number): Int128(number)
     case .uint(let number): Int128(number)
@@ -184,7 +191,7 @@ struct Arguments {
     if case .map(let map) = values[index] { map } else { mismatch(index) }
   }
 
-  func held(_ index: Int) -> Value? {
+  func optionalValue(_ index: Int) -> Value? {
     if case .optional(let value) = values[index] { value } else { mismatch(index) }
   }
 

@@ -2,23 +2,23 @@ import Base
 import Objects
 import Regex
 
-/// These are the formats of OpenAPI strings that Kubernetes checks (kube-openapi's `strfmt`).
+/// The OpenAPI string formats that Kubernetes validates (kube-openapi's `strfmt`).
 public enum StringFormat: String, Sendable {
   case bsonobjectid, uri, email, hostname, ipv4, ipv6, cidr, mac, uuid, uuid3, uuid4, uuid5
   case isbn, isbn10, isbn13, creditcard, ssn, hexcolor, rgbcolor, byte, date, duration, datetime
 
-  /// Dashes in the name do not count. It fails for a format that is not checked, such as `int32`.
+  /// Ignores dashes in the name. Returns nil for a format that is not validated, such as `int32`.
   public init?(name: String) { self.init(rawValue: name.filter { $0 != "-" }) }
 
   public func accepts(_ text: String) -> Bool {
     switch self {
-    case .uri: Library.objection(toURL: text) == nil
+    case .uri: Library.validationError(forURL: text) == nil
     case .hostname: Self.isHostName(text)
     case .ipv4: text.contains(".") && Self.addressBits(text) != nil
     case .ipv6: IPv6Address(text) != nil
-    case .cidr: Self.isRange(text)
+    case .cidr: Self.isCIDR(text)
     case .isbn: Self.isbn10.accepts(text) || Self.isbn13.accepts(text)
-    case .isbn10, .isbn13: Self.isBookNumber(text, length: self == .isbn10 ? 10 : 13)
+    case .isbn10, .isbn13: Self.isISBN(text, length: self == .isbn10 ? 10 : 13)
     case .creditcard: Self.isCardNumber(text)
     case .byte, .date, .duration, .datetime: value(of: text) != nil
     case .bsonobjectid, .email, .mac, .uuid, .uuid3, .uuid4, .uuid5, .ssn, .hexcolor, .rgbcolor:
@@ -26,13 +26,13 @@ public enum StringFormat: String, Sendable {
     }
   }
 
-  /// Returns the bytes, timestamp or duration that a rule sees in place of such a string. The
-  /// result is nil for a wrong text, and for the formats that rules see as strings.
+  /// Returns the bytes, timestamp or duration that a rule sees for a string of this format. Returns
+  /// nil for an invalid string, and for formats that rules see as strings.
   public func value(of text: String) -> Value? {
     if self == .byte { return Base64.decode(text).map(Value.bytes) }
     if self == .date { return Timestamp(text + "T00:00:00Z").map(Value.timestamp) }
     if self == .datetime { return Timestamp(text.uppercased()).map(Value.timestamp) }
-    return self == .duration ? Value(goDuration: text) ?? Self.spelledDuration(text) : nil
+    return self == .duration ? Value(goDuration: text) ?? Self.parseVerboseDuration(text) : nil
   }
 
   private func matches(_ text: String) -> Bool {
@@ -59,7 +59,7 @@ public enum StringFormat: String, Sendable {
         + #"|(3[47]\d\d|2131|1800)\d{11}|3(0[0-5]|[68]\d)\d{11}"#,
     ]
     return texts.mapValues { text in
-      // `\h` is this table's own short form of a hexadecimal digit.
+      // In this table, `\h` is shorthand for a hexadecimal digit.
       let parts = text.split(separator: #"\h"#, omittingEmptySubsequences: false)
       do {
         return try Pattern("^(?:\(parts.joined(separator: "[[:xdigit:]]")))$")
@@ -82,7 +82,7 @@ public enum StringFormat: String, Sendable {
     IPv4Address(text) != nil ? 32 : IPv6Address(text) != nil ? 128 : nil
   }
 
-  private static func isRange(_ text: String) -> Bool {
+  private static func isCIDR(_ text: String) -> Bool {
     let parts = text.split(byte: "/", omittingEmptySubsequences: false)
     guard parts.count == 2, let bits = addressBits(String(parts[0])),
       parts[1].allSatisfy(\.isNumber), let length = Int(parts[1])
@@ -91,19 +91,20 @@ public enum StringFormat: String, Sendable {
   }
 
   /// The check digits are those of ISO 2108.
-  private static func isBookNumber(_ text: String, length: Int) -> Bool {
-    let signs = text.utf8.filter { $0 != UInt8(ascii: "-") && $0 > 0x20 }
-    guard signs.count == length else { return false }
+  private static func isISBN(_ text: String, length: Int) -> Bool {
+    let characters = text.utf8.filter { $0 != UInt8(ascii: "-") && $0 > 0x20 }
+    guard characters.count == length else { return false }
     var sum = 0
-    for (place, sign) in signs.enumerated() {
-      let isTen = length == 10 && place == 9 && sign == UInt8(ascii: "X")
-      guard isTen || (0x30...0x39).contains(sign) else { return false }
-      sum += (isTen ? 10 : Int(sign) - 0x30) * (length == 10 ? place + 1 : 1 + place % 2 * 2)
+    for (position, character) in characters.enumerated() {
+      let isTen = length == 10 && position == 9 && character == UInt8(ascii: "X")
+      guard isTen || (0x30...0x39).contains(character) else { return false }
+      sum +=
+        (isTen ? 10 : Int(character) - 0x30) * (length == 10 ? position + 1 : 1 + position % 2 * 2)
     }
     return sum % (length == 10 ? 11 : 10) == 0
   }
 
-  /// The check digit is Luhn's. Signs other than digits do not count.
+  /// Validates the Luhn check digit. Characters other than digits are ignored.
   private static func isCardNumber(_ text: String) -> Bool {
     let digits = text.utf8.filter { (0x30...0x39).contains($0) }
     guard creditcard.matches(String(decoding: digits, as: UTF8.self)) else { return false }
@@ -122,8 +123,8 @@ public enum StringFormat: String, Sendable {
     (["w", "wk"], "week", 604_800_000_000_000),
   ]
 
-  /// Reads durations such as `1d` and `3 weeks 2 days`. Anything between the amounts is skipped.
-  private static func spelledDuration(_ text: String) -> Value? {
+  /// Parses durations such as `1d` and `3 weeks 2 days`. Anything between the amounts is skipped.
+  private static func parseVerboseDuration(_ text: String) -> Value? {
     var rest = text.drop { !$0.isNumber }
     var total: Int64?
     while !rest.isEmpty {

@@ -1,7 +1,8 @@
 import Base
 
 extension Value {
-  /// This is `==`. Numbers are compared by their values, and other types that differ are unequal.
+  /// Implements `==`. Numbers are compared by value across types; other values of different types
+  /// are unequal.
   public func equals(_ other: Value) -> Bool {
     switch (self, other) {
     case (.null, .null), (.optional(nil), .optional(nil)): true
@@ -12,12 +13,12 @@ extension Value {
     case (.map(let left), .map(let right)):
       left.entries.count == right.entries.count
         && left.entries.allSatisfy { right[$0.key]?.equals($0.value) == true }
-    default: order(beside: other) == 0
+    default: order(relativeTo: other) == 0
     }
   }
 
-  /// Returns -1, 0 or 1; nil for values that have no order, as NaN has none.
-  func order(beside other: Value) -> Int? {
+  /// Returns -1, 0 or 1, or nil for values that are unordered, such as NaN.
+  func order(relativeTo other: Value) -> Int? {
     func order<Side: Comparable>(_ left: Side, _ right: Side) -> Int? {
       left < right ? -1 : left > right ? 1 : left == right ? 0 : nil
     }
@@ -28,17 +29,17 @@ extension Value {
     case (.duration(let left), .duration(let right)): return order(left, right)
     case (.timestamp(let left), .timestamp(let right)):
       return order(left.nanoseconds, right.nanoseconds)
-    // Beside a double, a whole number counts as the nearest double.
+    // An integer is converted to the nearest double for comparison with a double.
     case (.double(let left), _): return other.approximation.flatMap { order(left, $0) }
     case (_, .double(let right)): return approximation.flatMap { order($0, right) }
     default:
-      guard let left = wholeNumber, let right = other.wholeNumber else { return nil }
+      guard let left = integerValue, let right = other.integerValue else { return nil }
       return order(left, right)
     }
   }
 
-  /// Nil for what is no number, or has a fraction.
-  var wholeNumber: Int128? {
+  /// The value as an integer, or nil if it is not a number or has a fraction.
+  var integerValue: Int128? {
     switch self {
     case .int(let number): Int128(number)
     case .uint(let number): Int128(number)

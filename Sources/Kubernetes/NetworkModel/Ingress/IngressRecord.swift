@@ -4,8 +4,8 @@ public import JSON
 /// The data that a node needs to serve one Ingress, Gateway or route. Rules and certificates share
 /// one value, so that a node never has a new rule without its certificate.
 public struct IngressRecord: Hashable, Sendable {
-  /// The revision at which the Ingress was created. The older one keeps what two of them claim.
-  public var seniority: Int64
+  /// The revision at which the Ingress was created. The older Ingress wins a conflict.
+  public var createRevision: Int64
   public var routes: [IngressRoute]
   public var certificates: [Certificate] = []
   public var redirectsToHTTPS = false
@@ -14,12 +14,12 @@ public struct IngressRecord: Hashable, Sendable {
   /// The listeners of a Gateway.
   public var listeners: [IngressListener] = []
 
-  /// The contents of a TLS Secret, and the hosts that it is shown for.
+  /// The contents of a TLS Secret, and the hosts that it is served for.
   public struct Certificate: Hashable, Sendable {
     public let secret: String
-    /// An empty name stands for all hosts that have no certificate of their own.
+    /// The hosts. An empty name matches all hosts that have no certificate of their own.
     public var hosts: [String]
-    /// The chain and the key are in Base64, as the Secret has them.
+    /// The certificate chain. Like the key, it is in Base64, as in the Secret.
     public let chain: String
     /// Nil for a bundle of CA certificates.
     public let key: String?
@@ -59,8 +59,8 @@ public struct IngressRecord: Hashable, Sendable {
     public var description: String { "\(http),\(https)" }
   }
 
-  public init(seniority: Int64, routes: [IngressRoute]) {
-    (self.seniority, self.routes) = (seniority, routes)
+  public init(createRevision: Int64, routes: [IngressRoute]) {
+    (self.createRevision, self.routes) = (createRevision, routes)
   }
 
   /// Returns the namespace in a record's name, which is `[<plural>_]<namespace>.<name>`.
@@ -76,9 +76,9 @@ public struct IngressRecord: Hashable, Sendable {
     return (kind, namespace(ofName: name), String(object))
   }
 
-  /// Reads a stored record, and leaves out its invalid parts.
+  /// Parses a stored record, and skips its invalid parts.
   public init(_ json: JSONValue) {
-    seniority = json["seniority"]?.int64 ?? .max
+    createRevision = json["seniority"]?.int64 ?? .max
     routes = (json.list("routes") + json.list("filteredRoutes")).compactMap(IngressRoute.init)
     certificates = json.list("certificates").map(Certificate.init)
     redirectsToHTTPS = json["redirect"] == true
@@ -91,7 +91,7 @@ public struct IngressRecord: Hashable, Sendable {
   /// backend of a restricted route, or any route of a Gateway.
   public var json: JSONObject {
     var json = JSONObject()
-    json["seniority"] = .number(JSONNumber(seniority))
+    json["seniority"] = .number(JSONNumber(createRevision))
     let groups = Dictionary(grouping: routes) { $0.listener != nil || $0.isChallenge }
       .mapValues { JSONValue.array($0.map { $0.json(isRestricted: policy.restrictsAccess) }) }
     json["routes"] = groups[false] ?? []

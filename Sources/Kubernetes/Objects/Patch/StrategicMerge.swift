@@ -1,20 +1,20 @@
 import Base
 public import JSON
 
-/// Strategic merge patch, Kubernetes' own: as a JSON merge patch, but lists whose elements a key
-/// tells apart merge element by element, and directives (`$patch`, `$retainKeys`,
-/// `$setElementOrder`, `$deleteFromPrimitiveList`) say what a merge cannot (apimachinery
-/// strategicpatch).
+/// Kubernetes strategic merge patch (apimachinery strategicpatch). It is like a JSON merge patch,
+/// but lists with a merge key are merged element by element, and directives (`$patch`,
+/// `$retainKeys`, `$setElementOrder`, `$deleteFromPrimitiveList`) express other operations.
 public enum StrategicMerge {
-  /// `target` as the patch makes it. Without a type objects merge and lists are replaced.
+  /// Returns `target` with the patch applied. Without a type, objects are merged and lists are
+  /// replaced.
   public static func apply(
     _ patch: JSONObject, to target: JSONObject, type: TypeSchema?, schema: Schema = .kubernetes
   ) throws(StrategicMergeError) -> JSONObject {
-    try merge(patch, into: target, PatchShape(type, schema: schema))
+    try merge(patch, into: target, PatchSchema(type, schema: schema))
   }
 
   private static func merge(
-    _ patch: JSONObject, into target: JSONObject, _ shape: PatchShape
+    _ patch: JSONObject, into target: JSONObject, _ shape: PatchSchema
   ) throws(StrategicMergeError) -> JSONObject {
     if let directive = patch[PatchDirective.patch] {
       switch directive.string {
@@ -30,7 +30,7 @@ public enum StrategicMerge {
     var removed: Set<JSONValue> = []
     for member in patch.members where member.name != PatchDirective.retainKeys {
       if let list = PatchDirective.list(member.name, after: PatchDirective.elementOrder) {
-        // With elements of its own the list is merged below, at its own member.
+        // If the patch also has elements for the list, it is merged below, with that member.
         guard patch[list] == nil, case .array(let elements) = result[list] else { continue }
         let field = shape.member(list)
         let order = try ElementOrder(member.value, key: field.mergeKey)
@@ -38,8 +38,8 @@ public enum StrategicMerge {
       } else if let list = PatchDirective.list(member.name, after: PatchDirective.deleteFromList) {
         guard let deleted = member.value.array else { throw .deletionsMalformed(list) }
         guard case .array(let elements) = result[list] else { continue }
-        let gone = Set(deleted)
-        result[list] = .array(elements.filter { !gone.contains($0) })
+        let deletedSet = Set(deleted)
+        result[list] = .array(elements.filter { !deletedSet.contains($0) })
       } else {
         let order = patch[PatchDirective.elementOrder + member.name]
         let value = try merged(
@@ -52,10 +52,10 @@ public enum StrategicMerge {
     return result
   }
 
-  /// Nil where the member goes.
+  /// Returns the merged value of a member, or nil if the member is removed.
   private static func merged(
     _ member: JSONObject.Member, into target: JSONValue?, order: JSONValue?,
-    _ field: PatchShape.Member
+    _ field: PatchSchema.Member
   ) throws(StrategicMergeError) -> JSONValue? {
     switch member.value {
     case .null: return nil
@@ -75,7 +75,7 @@ public enum StrategicMerge {
 
   /// The elements of a list that is replaced, without directives and nulls.
   private static func replacement(
-    _ patch: [JSONValue], _ shape: PatchShape
+    _ patch: [JSONValue], _ shape: PatchSchema
   ) throws(StrategicMergeError) -> [JSONValue] {
     var elements: [JSONValue] = []
     for element in patch {
@@ -89,23 +89,23 @@ public enum StrategicMerge {
     return elements
   }
 
-  /// Clears what `$retainKeys` does not name.
+  /// Removes the members that `$retainKeys` does not list.
   private static func retainKeys(
     of patch: JSONObject, in target: inout JSONObject
   ) throws(StrategicMergeError) {
     guard let directive = patch[PatchDirective.retainKeys] else { return }
     guard let names = directive.array else { throw .retainKeysMalformed }
-    let kept = Set(names)
+    let retained = Set(names)
     for member in patch.members where !member.value.isNull && !member.name.isPatchDirective {
-      guard kept.contains(.string(member.name)) else { throw .retainKeysMalformed }
+      guard retained.contains(.string(member.name)) else { throw .retainKeysMalformed }
     }
-    target.removeAll { !kept.contains(.string($0.name)) }
+    target.removeAll { !retained.contains(.string($0.name)) }
   }
 
-  /// One list whose elements merge.
+  /// Merges one list element by element.
   private struct ListMerge {
     let name: String
-    let field: PatchShape.Member
+    let field: PatchSchema.Member
 
     /// The number of times that a patch may merge into one element. Each merge copies the element.
     private static let repeatsMax = 8
@@ -115,31 +115,31 @@ public enum StrategicMerge {
     ) throws(StrategicMergeError) -> [JSONValue] {
       let elements = target + patch
       guard let first = elements.first else { return [] }
-      let isOfObjects = first.object != nil
+      let hasObjects = first.object != nil
       for element in elements {
-        guard (element.object != nil) == isOfObjects, element.array == nil else {
+        guard (element.object != nil) == hasObjects, element.array == nil else {
           throw .mixedList(name)
         }
       }
-      var asked: ElementOrder?
-      if let order { asked = try ElementOrder(order, key: field.mergeKey) }
-      guard isOfObjects else {
+      var requestedOrder: ElementOrder?
+      if let order { requestedOrder = try ElementOrder(order, key: field.mergeKey) }
+      guard hasObjects else {
         var seen: Set<JSONValue> = []
         let merged = elements.filter { seen.insert($0).inserted }
-        try asked?.check(patch, of: name)
+        try requestedOrder?.check(patch, of: name)
         let patched = try ElementOrder(.array(patch), key: nil)
-        return (asked ?? patched).arranged(merged, as: target)
+        return (requestedOrder ?? patched).arranged(merged, as: target)
       }
       guard let key = field.mergeKey else { throw .listWithoutMergeKey(name) }
-      let (kept, changes) = try withoutDirectives(patch, target, key)
-      let merged = try mergeObjects(changes, into: kept, key)
-      try asked?.check(changes, of: name)
+      let (retained, changes) = try withoutDirectives(patch, target, key)
+      let merged = try mergeObjects(changes, into: retained, key)
+      try requestedOrder?.check(changes, of: name)
       let patched = try ElementOrder(.array(changes), key: key)
-      return (asked ?? patched).arranged(merged, as: target)
+      return (requestedOrder ?? patched).arranged(merged, as: target)
     }
 
-    /// What stays of the target, and what is left of the patch, after `$patch: delete` and
-    /// `replace`.
+    /// Applies `$patch: delete` and `replace`. Returns the remaining elements of the target and of
+    /// the patch.
     private func withoutDirectives(
       _ patch: [JSONValue], _ target: [JSONValue], _ key: String
     ) throws(StrategicMergeError) -> (kept: [JSONValue], changes: [JSONValue]) {
@@ -166,7 +166,7 @@ public enum StrategicMerge {
     private func mergeObjects(
       _ changes: [JSONValue], into target: [JSONValue], _ key: String
     ) throws(StrategicMergeError) -> [JSONValue] {
-      // A list that is new, or replaced, is taken as it is, even where a key comes twice in it.
+      // A new or replaced list is used as is, even if it has duplicate keys.
       if target.isEmpty {
         return try changes.map { change throws(StrategicMergeError) in
           let object = change.object ?? JSONObject()
@@ -175,22 +175,24 @@ public enum StrategicMerge {
         }
       }
       var merged = target
-      // The first one counts where a key comes twice.
-      var places: [JSONValue: Int] = [:]
-      for (place, element) in target.enumerated() {
-        if let value = element[key], places[value] == nil { places[value] = place }
+      // If a key occurs twice, the first element is used.
+      var positions: [JSONValue: Int] = [:]
+      for (position, element) in target.enumerated() {
+        if let value = element[key], positions[value] == nil { positions[value] = position }
       }
       var merges: [Int: Int] = [:]
       for change in changes {
         let object = change.object ?? JSONObject()
         guard let value = object[key] else { throw .noMergeKey(key, in: object) }
-        if let place = places[value] {
-          merges[place, default: 0] += 1
-          guard merges[place, default: 0] <= Self.repeatsMax else { throw .repeatedMergeKey(name) }
-          let old = merged[place].object ?? JSONObject()
-          merged[place] = .object(try StrategicMerge.merge(object, into: old, field.shape))
+        if let position = positions[value] {
+          merges[position, default: 0] += 1
+          guard merges[position, default: 0] <= Self.repeatsMax else {
+            throw .repeatedMergeKey(name)
+          }
+          let old = merged[position].object ?? JSONObject()
+          merged[position] = .object(try StrategicMerge.merge(object, into: old, field.shape))
         } else {
-          places[value] = merged.count
+          positions[value] = merged.count
           merged.append(.object(try StrategicMerge.merge(object, into: JSONObject(), field.shape)))
         }
       }
@@ -199,18 +201,18 @@ public enum StrategicMerge {
   }
 }
 
-/// In which order a patch wants the elements of a list.
+/// The element order that a patch requests for a list.
 private struct ElementOrder {
-  /// Of an element, or of the value of its merge key.
-  private var places: [JSONValue: Int] = [:]
+  /// The position of each element, or of the value of its merge key.
+  private var positions: [JSONValue: Int] = [:]
   private let key: String?
 
   init(_ order: JSONValue, key: String?) throws(StrategicMergeError) {
     self.key = key
     guard let elements = order.array else { throw .elementOrderMalformed }
-    for (place, element) in elements.enumerated() {
+    for (position, element) in elements.enumerated() {
       guard let value = Self.identity(element, key) else { throw .elementOrderMalformed }
-      places[value] = places[value] ?? place
+      positions[value] = positions[value] ?? position
     }
   }
 
@@ -219,42 +221,42 @@ private struct ElementOrder {
     return element[key]
   }
 
-  private func place(of element: JSONValue) -> Int? {
-    Self.identity(element, key).flatMap { places[$0] }
+  private func position(of element: JSONValue) -> Int? {
+    Self.identity(element, key).flatMap { positions[$0] }
   }
 
-  /// Each element of the patch must be named, and in its order.
+  /// Throws unless every element of the patch is listed, in the same order.
   func check(_ patch: [JSONValue], of list: String) throws(StrategicMergeError) {
-    guard !places.isEmpty else { return }
+    guard !positions.isEmpty else { return }
     var last = -1
     for element in patch {
-      guard let place = place(of: element), place >= last else {
+      guard let position = position(of: element), position >= last else {
         throw .elementOrderDiffers(list)
       }
-      last = place
+      last = position
     }
   }
 
-  /// The named elements in the named order, each of the others before the first named one that was
-  /// behind it in the list as it was.
+  /// Returns the listed elements in the requested order. Each other element is placed before the
+  /// first listed element that followed it in the old list.
   func arranged(_ merged: [JSONValue], as old: [JSONValue]) -> [JSONValue] {
-    var oldPlaces: [JSONValue: Int] = [:]
-    for (place, element) in old.enumerated() {
-      guard let value = Self.identity(element, key), oldPlaces[value] == nil else { continue }
-      oldPlaces[value] = place
+    var oldPositions: [JSONValue: Int] = [:]
+    for (position, element) in old.enumerated() {
+      guard let value = Self.identity(element, key), oldPositions[value] == nil else { continue }
+      oldPositions[value] = position
     }
     let named = merged.enumerated().compactMap { index, element in
-      place(of: element).map { (place: $0, index: index) }
+      position(of: element).map { (place: $0, index: index) }
     }.sorted { ($0.place, $0.index) < ($1.place, $1.index) }.map { merged[$0.index] }
-    let others = merged.filter { place(of: $0) == nil }.map { element in
-      (element: element, oldPlace: Self.identity(element, key).flatMap { oldPlaces[$0] })
+    let others = merged.filter { position(of: $0) == nil }.map { element in
+      (element: element, oldPlace: Self.identity(element, key).flatMap { oldPositions[$0] })
     }
     var result: [JSONValue] = []
     var rest = others[...]
     for element in named {
-      let oldPlace = Self.identity(element, key).flatMap { oldPlaces[$0] }
-      while let other = rest.first, let oldPlace,
-        let otherPlace = other.oldPlace, otherPlace < oldPlace
+      let oldPosition = Self.identity(element, key).flatMap { oldPositions[$0] }
+      while let other = rest.first, let oldPosition,
+        let otherPosition = other.oldPlace, otherPosition < oldPosition
       {
         result.append(other.element)
         rest = rest.dropFirst()

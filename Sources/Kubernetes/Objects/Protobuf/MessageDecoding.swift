@@ -2,9 +2,9 @@ import Base
 import JSON
 import Protobuf
 
-/// Turns one message into the JSON that Kubernetes writes of it.
+/// Decodes a protobuf message into the JSON that Kubernetes writes for it.
 struct MessageDecoding {
-  /// Messages around this one.
+  /// The number of enclosing messages.
   let depth: Int
   let budget: ValueBudget
 
@@ -14,7 +14,7 @@ struct MessageDecoding {
 
   func object(_ bytes: Bytes, _ type: TypeSchema) throws(ProtobufObjectError) -> JSONObject {
     guard depth < ProtobufReader.depthMax else { throw .tooDeep }
-    guard budget.take(type.fields.count + 1) else { throw .tooManyValues }
+    guard budget.consume(type.fields.count + 1) else { throw .tooManyValues }
     var found: [String: JSONValue] = [:]
     if let table = MessageTable.kubernetes[type.name] {
       do throws(ProtobufError) {
@@ -38,14 +38,14 @@ struct MessageDecoding {
 
   // MARK: - Fields
 
-  /// Values that cannot be told are left as null: `failures` of the world's making are thrown as
-  /// what protobuf calls them.
+  /// Reads the fields of a message into `found`. Values that JSON cannot represent become null, and
+  /// invalid input throws a protobuf error.
   private func read(
     _ bytes: Bytes, _ table: MessageTable, into found: inout [String: JSONValue]
   ) throws(ProtobufError) {
     var reader = ProtobufReader(bytes)
     while let tag = try reader.nextField() {
-      switch table.places[tag.number] {
+      switch table.slots[tag.number] {
       case nil: try reader.skip(tag)
       case .inlined(let inner)?: try read(try reader.readBytes(tag), inner, into: &found)
       case .field(let field)?:
@@ -56,7 +56,7 @@ struct MessageDecoding {
           elements.append(value)
           found[field.name] = .array(elements)
         case .list:
-          found[field.name] = .array(try texts(try reader.readBytes(tag)))
+          found[field.name] = .array(try strings(try reader.readBytes(tag)))
         case .map(let element):
           let entry = try entry(
             try reader.readBytes(tag), element, isWrapped: field.wireType != nil)
@@ -71,7 +71,7 @@ struct MessageDecoding {
   }
 
   private func entry(
-    _ bytes: Bytes, _ type: ValueType, isWrapped: Bool
+    _ bytes: Bytes, _ type: FieldType, isWrapped: Bool
   ) throws(ProtobufError) -> JSONObject.Member {
     var reader = ProtobufReader(bytes)
     var name = ""
@@ -79,7 +79,7 @@ struct MessageDecoding {
     while let tag = try reader.nextField() {
       switch tag.number {
       case 1: name = try reader.readString(tag)
-      case 2 where isWrapped: found = .array(try texts(try reader.readBytes(tag)))
+      case 2 where isWrapped: found = .array(try strings(try reader.readBytes(tag)))
       case 2: found = try value(type, tag, &reader)
       default: try reader.skip(tag)
       }
@@ -87,22 +87,22 @@ struct MessageDecoding {
     return .init(name: name, value: found ?? (isWrapped ? .array([]) : zero(type)))
   }
 
-  /// A message of texts, which JSON shows as their list: ExtraValue, Verbs.
-  private func texts(_ bytes: Bytes) throws(ProtobufError) -> [JSONValue] {
+  /// Decodes a message that wraps a list of strings, such as ExtraValue or Verbs.
+  private func strings(_ bytes: Bytes) throws(ProtobufError) -> [JSONValue] {
     var reader = ProtobufReader(bytes)
-    var texts: [JSONValue] = []
+    var strings: [JSONValue] = []
     while let tag = try reader.nextField() {
       if tag.number == 1 {
-        texts.append(.string(try reader.readString(tag)))
+        strings.append(.string(try reader.readString(tag)))
       } else {
         try reader.skip(tag)
       }
     }
-    return texts
+    return strings
   }
 
   private func value(
-    _ type: ValueType, _ tag: ProtobufField, _ reader: inout ProtobufReader
+    _ type: FieldType, _ tag: ProtobufField, _ reader: inout ProtobufReader
   ) throws(ProtobufError) -> JSONValue {
     switch type {
     case .string: return .string(try reader.readString(tag))
@@ -118,7 +118,7 @@ struct MessageDecoding {
       let bytes = try reader.readBytes(tag)
       guard let type = Schema.kubernetes.type(name) else { return .null }
       return try message(bytes, type, tag)
-    // Lists and maps do not lie in each other but in messages.
+    // Lists and maps are never nested directly, only within messages.
     case .list, .map:
       try reader.skip(tag)
       return .null
@@ -142,9 +142,10 @@ struct MessageDecoding {
     }
   }
 
-  // MARK: - Zero
+  // MARK: - Zero values
 
-  /// Go's `omitempty`: nothing, zero, no elements. It has no effect on a struct that is no pointer.
+  /// Implements Go's `omitempty`: null, zero or no elements. It does not apply to a non-pointer
+  /// struct.
   private func isEmpty(_ value: JSONValue, _ field: FieldSchema) -> Bool {
     switch value {
     case .null: !isStruct(field.type)
@@ -157,33 +158,33 @@ struct MessageDecoding {
     }
   }
 
-  private func isStruct(_ type: ValueType) -> Bool {
+  private func isStruct(_ type: FieldType) -> Bool {
     if case .object = type { true } else { false }
   }
 
-  /// What JSON writes of a field that the message does not have; nil for one that it leaves out.
+  /// Returns the JSON value for a field that is missing from the message, or nil if JSON omits it.
   private func zero(_ field: FieldSchema) throws(ProtobufObjectError) -> JSONValue? {
     switch field.wire {
     case .envelope, .none, .nested: return .none
     case .number: break
     }
-    let isKept = !field.omitsEmpty
-    if field.isPointer { return isKept ? JSONValue.null : Optional.none }
+    let isIncluded = !field.omitsEmpty
+    if field.isPointer { return isIncluded ? JSONValue.null : Optional.none }
     guard case .object(let name) = field.type else {
-      return isKept ? zero(field.type) : Optional.none
+      return isIncluded ? zero(field.type) : Optional.none
     }
     guard let type = Schema.kubernetes.type(name) else { return .none }
     switch type.form {
     case .fields: return .object(try inner.object(Bytes(), type))
-    case .quantity: return isKept ? "0" : Optional.none
-    case .intOrString: return isKept ? 0 : Optional.none
+    case .quantity: return isIncluded ? "0" : Optional.none
+    case .intOrString: return isIncluded ? 0 : Optional.none
     case .duration: return "0s"
     case .time, .microTime, .any, .anyObject: return JSONValue.null
     case .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings: return .none
     }
   }
 
-  private func zero(_ type: ValueType) -> JSONValue {
+  private func zero(_ type: FieldType) -> JSONValue {
     switch type {
     case .string, .bytes: ""
     case .int32, .int64, .double: 0
@@ -193,18 +194,20 @@ struct MessageDecoding {
   }
 }
 
-/// What one body may grow to: two bytes can stand for an object of many empty fields.
+/// Limits the number of values decoded from one body, because two bytes can expand to an object
+/// with many empty fields.
 final class ValueBudget {
-  /// Fields of messages, empty ones too: several times what a body of 3 MiB holds in earnest.
+  /// The limit on message fields, including empty ones. It is several times what a real 3 MiB body
+  /// has.
   static let valuesMax = 2_000_000
 
-  private var left = valuesMax
-  /// Something was refused because of it.
-  var isSpent: Bool { left < 0 }
+  private var remaining = valuesMax
+  /// Whether the limit was exceeded.
+  var isExhausted: Bool { remaining < 0 }
 
-  /// False: it is used up.
-  func take(_ count: Int) -> Bool {
-    left -= count
-    return left >= 0
+  /// Returns false if the budget is exhausted.
+  func consume(_ count: Int) -> Bool {
+    remaining -= count
+    return remaining >= 0
   }
 }

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Protobuf
 
-/// Types whose JSON is not an object of their message's fields.
+/// Converts the types whose JSON form is not an object of their message's fields.
 enum SpecialForms {
   static func decode(
     _ bytes: Bytes, _ form: TypeSchema.Form, inside decoding: MessageDecoding
@@ -82,7 +82,7 @@ enum SpecialForms {
     return isText ? .string(text) : .number(JSONNumber(Int64(number)))
   }
 
-  /// No bytes are no time. Years beyond 9999 cannot be written and count as none.
+  /// Decodes a time. An empty message, or a time that RFC 3339 cannot represent, becomes null.
   private static func time(_ bytes: Bytes, isMicro: Bool) throws(ProtobufError) -> JSONValue {
     guard !bytes.isEmpty else { return .null }
     let seconds = try number(bytes, field: 1)
@@ -90,11 +90,11 @@ enum SpecialForms {
     guard (-62_135_596_800..<253_402_300_800).contains(seconds),
       (0..<1_000_000_000).contains(nanoseconds)
     else { return .null }
-    let whole = WallTime(milliseconds: seconds * 1000).rfc3339
-    guard isMicro else { return .string(whole) }
+    let secondsText = WallTime(milliseconds: seconds * 1000).rfc3339
+    guard isMicro else { return .string(secondsText) }
     let digits = String(nanoseconds / 1000)
     let fraction = String(repeating: "0", count: 6 - digits.count) + digits
-    return .string("\(whole.dropLast()).\(fraction)Z")
+    return .string("\(secondsText.dropLast()).\(fraction)Z")
   }
 
   private static func schemaUnion(
@@ -107,7 +107,8 @@ enum SpecialForms {
     var schema: JSONValue?
     var others: [JSONValue] = []
     var flag = false
-    // OrBool has its flag first, the others their schema.
+    // JSONSchemaPropsOrBool has its flag as the first field; the other unions have their schema
+    // first.
     let schemaField: UInt32 = form == .schemaOrBoolean ? 2 : 1
     while let tag = try reader.nextField() {
       switch tag.number {
@@ -138,7 +139,7 @@ enum SpecialForms {
 
   // MARK: - Encoding
 
-  /// The message of such a value; nil for a value that the type cannot have.
+  /// Returns the message for a value, or nil if the value is invalid for the type.
   static func encode(
     _ value: JSONValue, _ form: TypeSchema.Form, inside encoding: MessageEncoding
   ) throws(ProtobufObjectError) -> Bytes? {
@@ -157,7 +158,7 @@ enum SpecialForms {
         buffer.write(varint: 0, field: 2)
         buffer.write(string: text, field: 3)
       case .number(let number):
-        guard let whole = number.int64, let number = Int32(exactly: whole) else { return nil }
+        guard let integer = number.int64, let number = Int32(exactly: integer) else { return nil }
         buffer.write(varint: 0, field: 1)
         buffer.write(varint: protobufVarint(number), field: 2)
         buffer.write(string: "", field: 3)
@@ -188,7 +189,7 @@ enum SpecialForms {
     return remainder < 0 ? quotient - 1 : quotient
   }
 
-  /// Of the digits behind the seconds' point.
+  /// Returns the fractional seconds of an RFC 3339 time, in nanoseconds.
   private static func nanoseconds(of text: String) -> Int64 {
     guard let point = text.firstIndex(of: ".") else { return 0 }
     let digits = text[text.index(after: point)...].prefix { $0.isASCII && $0.isNumber }.prefix(9)

@@ -1,10 +1,10 @@
 public import JSON
 
-/// Fields that say nothing: Kubernetes' types leave them out when they are written (Go's
-/// `omitempty`), so that a client which reads an object and writes it back has changed nothing.
+/// Removes the empty fields that Kubernetes types omit when serialized (Go's `omitempty`), so that
+/// a client that reads an object and writes it back causes no change.
 ///
-/// A pointer in Go tells empty from absent, as in `emptyDir: {}`, and keeps both; so do the entries
-/// of maps. Made once from the schema, which knows which field is which.
+/// A Go pointer distinguishes empty from missing, as in `emptyDir: {}`, so both are preserved, as
+/// are map entries. The table is built once from the schema.
 public struct EmptyFields: Sendable {
   /// The table for the built-in kinds.
   static let kubernetes = EmptyFields(.kubernetes)
@@ -14,9 +14,9 @@ public struct EmptyFields: Sendable {
     let shape: TypeShape?
   }
 
-  /// What is left out, beside null.
+  /// The empty value that is omitted, in addition to null.
   fileprivate enum Omitted: Sendable {
-    /// Nothing, null neither.
+    /// No value is omitted, not even null.
     case nothing
     case null
     case text
@@ -32,50 +32,51 @@ public struct EmptyFields: Sendable {
 
   private init(_ schema: Schema) {
     self.schema = schema
-    var places: [String: Int] = [:]
-    for (place, type) in schema.types.enumerated() {
+    var typeIndices: [String: Int] = [:]
+    for (position, type) in schema.types.enumerated() {
       switch type.form {
-      case .fields: places[type.name] = place
-      // A schema within a schema may stand where a list or a boolean may.
+      case .fields: typeIndices[type.name] = position
+      // A nested schema may appear wherever a list or a boolean may.
       case .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings:
-        places[type.name] = schema.place(SchemaCheck.schemaProperties)
+        typeIndices[type.name] = schema.typeIndex(SchemaCheck.schemaProperties)
       case .quantity, .intOrString, .time, .microTime, .duration, .any, .anyObject: break
       }
     }
     fields = schema.types.map { type in
-      type.fields.map { Field(omitted: Omitted($0), shape: TypeShape($0.type, places)) }
+      type.fields.map { Field(omitted: Omitted($0), shape: TypeShape($0.type, typeIndices)) }
     }
   }
 
-  /// The object without them; the same where it has none. Fields that the kind does not have stay.
-  public static func dropped(from object: JSONObject, of kind: Kind) -> JSONObject {
-    let place = kubernetes.schema.place(of: kind)
-    return place.flatMap { kubernetes.shorter(object, $0) } ?? object
+  /// Returns the object without its empty fields. Unknown fields are kept.
+  public static func removed(from object: JSONObject, of kind: Kind) -> JSONObject {
+    let position = kubernetes.schema.typeIndex(of: kind)
+    return position.flatMap { kubernetes.withoutEmptyFields(object, $0) } ?? object
   }
 
-  /// The same for an object within others, by its type's name.
-  public static func dropped(from object: JSONObject, type name: String) -> JSONObject {
-    kubernetes.schema.place(name).flatMap { kubernetes.shorter(object, $0) } ?? object
+  /// Returns a nested object, given its type's name, without its empty fields.
+  public static func removed(from object: JSONObject, type name: String) -> JSONObject {
+    kubernetes.schema.typeIndex(name).flatMap { kubernetes.withoutEmptyFields(object, $0) }
+      ?? object
   }
 
-  // MARK: - Values, nil where nothing is to be dropped
+  // MARK: - Traversal, which returns nil if nothing is removed
 
-  private func shorter(_ object: JSONObject, _ type: Int) -> JSONObject? {
+  private func withoutEmptyFields(_ object: JSONObject, _ type: Int) -> JSONObject? {
     let typeSchema = schema.types[type]
     let check = typeSchema.number(of: .withoutEmptyFields)
     if object.hasPassed(check: check) { return nil }
     var members: [JSONObject.Member]?
-    for (place, member) in object.members.enumerated() {
+    for (position, member) in object.members.enumerated() {
       guard member.value.mayHoldEmptyFields, let index = typeSchema.index(ofField: member.name)
       else {
         members?.append(member)
         continue
       }
       let field = fields[type][index]
-      if field.omitted.covers(member.value) {
-        members = members ?? Array(object.members[..<place])
-      } else if let shape = field.shape, let value = shorter(member.value, shape) {
-        members = members ?? Array(object.members[..<place])
+      if field.omitted.omits(member.value) {
+        members = members ?? Array(object.members[..<position])
+      } else if let shape = field.shape, let value = withoutEmptyFields(member.value, shape) {
+        members = members ?? Array(object.members[..<position])
         members?.append(JSONObject.Member(name: member.name, value: value))
       } else {
         members?.append(member)
@@ -85,22 +86,22 @@ public struct EmptyFields: Sendable {
     return members.map(JSONObject.init(distinct:))
   }
 
-  private func shorter(_ value: JSONValue, _ shape: TypeShape) -> JSONValue? {
+  private func withoutEmptyFields(_ value: JSONValue, _ shape: TypeShape) -> JSONValue? {
     switch (shape, value) {
     case (.object(let type), .object(let object)):
-      return shorter(object, type).map(JSONValue.object)
+      return withoutEmptyFields(object, type).map(JSONValue.object)
     case (.list(let shape), .array(let elements)):
       var changed: [JSONValue]?
-      for (place, element) in elements.enumerated() {
-        guard let element = shorter(element, shape) else { continue }
+      for (position, element) in elements.enumerated() {
+        guard let element = withoutEmptyFields(element, shape) else { continue }
         changed = changed ?? elements
-        changed?[place] = element
+        changed?[position] = element
       }
       return changed.map(JSONValue.array)
     case (.map(let shape), .object(let entries)):
       var changed: JSONObject?
       for entry in entries.members {
-        guard let value = shorter(entry.value, shape) else { continue }
+        guard let value = withoutEmptyFields(entry.value, shape) else { continue }
         changed = changed ?? entries
         changed?[entry.name] = value
       }
@@ -128,7 +129,7 @@ extension EmptyFields.Omitted {
     }
   }
 
-  fileprivate func covers(_ value: JSONValue) -> Bool {
+  fileprivate func omits(_ value: JSONValue) -> Bool {
     switch (self, value) {
     case (.nothing, _): false
     case (_, .null): true
@@ -143,7 +144,7 @@ extension EmptyFields.Omitted {
 }
 
 extension JSONValue {
-  /// Empty itself, or with members: most values of an object are neither, and are not looked up.
+  /// Whether the value is empty or has members. Most values are neither, and need no schema lookup.
   fileprivate var mayHoldEmptyFields: Bool {
     switch self {
     case .null, .array, .object: true

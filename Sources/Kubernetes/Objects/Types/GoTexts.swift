@@ -1,16 +1,16 @@
 import Base
 
-/// Go's layouts of a time (time.Parse), for the errors that users know from Kubernetes.
+/// A Go time layout (time.Parse), used to produce the same error messages as Kubernetes.
 struct GoTime {
   let example: String
   private let layout: String
   private let elements: [Element]
 
   private enum Element {
-    /// Digits between two bounds; Go's spelling in the layout and its word for them.
+    /// A number within a range, with its element in Go's layout and its name in Go's errors.
     case number(String, digits: Int, ClosedRange<Int>, String)
     case literal(String)
-    /// Six digits behind a point in MicroTime; else optional.
+    /// Fractional seconds: exactly six digits in MicroTime, and otherwise optional.
     case fraction(digits: Int)
     case zone
   }
@@ -24,7 +24,7 @@ struct GoTime {
     .number("05", digits: 2, 0...59, "second"),
   ]
 
-  /// meta/v1 Time, which also takes a fraction.
+  /// The layout of meta/v1 Time, which also accepts a fraction.
   static let seconds = GoTime(
     example: "2006-01-02T15:04:05Z", layout: "2006-01-02T15:04:05Z07:00",
     elements: date + [.fraction(digits: 0), .zone])
@@ -34,7 +34,7 @@ struct GoTime {
     example: "2006-01-02T15:04:05.000000Z", layout: "2006-01-02T15:04:05.000000Z07:00",
     elements: date + [.fraction(digits: 6), .zone])
 
-  /// Nil where the text is a time.
+  /// Returns Go's parse error, or nil if the text is a valid time.
   func error(in text: String) -> String? {
     var rest = Array(text.utf8)[...]
     var parts: [String: Int] = [:]
@@ -47,14 +47,14 @@ struct GoTime {
       case .literal(let literal):
         guard rest.starts(with: literal.utf8) else { return failure(literal) }
         rest = rest.dropFirst(literal.utf8.count)
-      case .number(let name, let digits, let range, let word):
+      case .number(let name, let digits, let range, let unit):
         guard let number = Self.number(rest.prefix(digits), digits: digits) else {
           return failure(name)
         }
         guard range.contains(number) else {
-          return "parsing time \"\(text)\": \(word) out of range"
+          return "parsing time \"\(text)\": \(unit) out of range"
         }
-        parts[word] = number
+        parts[unit] = number
         rest = rest.dropFirst(digits)
       case .fraction(let digits):
         guard let left = Self.afterFraction(rest, digits: digits) else { return failure(".000000") }
@@ -68,7 +68,7 @@ struct GoTime {
       let extra = String(decoding: rest, as: UTF8.self)
       return "parsing time \"\(text)\": extra text: \"\(extra)\""
     }
-    guard Self.isDay(parts) else { return "parsing time \"\(text)\": day out of range" }
+    guard Self.isValidDay(parts) else { return "parsing time \"\(text)\": day out of range" }
     // Go also parses a comma and an offset of 24 hours, but such a time could not be encoded again.
     guard let time = WallTime(rfc3339: text), (0...9999).contains(CivilTime(time).year) else {
       return "parsing time \"\(text)\": not an RFC 3339 time in the years 0 to 9999"
@@ -85,15 +85,16 @@ struct GoTime {
     byte >= UInt8(ascii: "0") && byte <= UInt8(ascii: "9")
   }
 
-  /// Nil without the digits that must be there; with none asked for, any number may stand there.
+  /// Returns the text after the fraction, or nil if the required digits are missing. If `digits` is
+  /// 0, any number of digits is accepted.
   private static func afterFraction(_ rest: ArraySlice<UInt8>, digits: Int) -> ArraySlice<UInt8>? {
     guard rest.first == UInt8(ascii: ".") || rest.first == UInt8(ascii: ",") else {
       return digits == 0 ? rest : nil
     }
-    let behind = rest.dropFirst()
-    let count = behind.prefix(while: isDigit).count
+    let afterPoint = rest.dropFirst()
+    let count = afterPoint.prefix(while: isDigit).count
     guard digits == 0 ? count > 0 : count == digits else { return digits == 0 ? rest : nil }
-    return behind.dropFirst(count)
+    return afterPoint.dropFirst(count)
   }
 
   private static func afterZone(_ rest: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
@@ -107,7 +108,7 @@ struct GoTime {
     return rest.dropFirst(6)
   }
 
-  private static func isDay(_ parts: [String: Int]) -> Bool {
+  private static func isValidDay(_ parts: [String: Int]) -> Bool {
     guard let year = parts["year"], let month = parts["month"], let day = parts["day"] else {
       return false
     }
@@ -117,15 +118,16 @@ struct GoTime {
   }
 }
 
-/// encoding/base64 with padding.
+/// Validates padded Base64 as Go's encoding/base64 does.
 enum GoBase64 {
-  /// Where decoding stops; nil where the text is base 64. Line breaks are skipped.
-  static func wrongByte(in text: String) -> Int? {
+  /// Returns the offset at which decoding fails, or nil if the text is valid. Line breaks are
+  /// skipped.
+  static func invalidByteOffset(in text: String) -> Int? {
     let bytes = Array(text.utf8)
     var digits = 0
     for (offset, byte) in bytes.enumerated() where byte != 0x0A && byte != 0x0D {
       guard isDigit(byte) else {
-        return byte == UInt8(ascii: "=") ? wrongPadding(bytes, offset, digits % 4) : offset
+        return byte == UInt8(ascii: "=") ? invalidPaddingOffset(bytes, offset, digits % 4) : offset
       }
       digits += 1
     }
@@ -133,16 +135,18 @@ enum GoBase64 {
     return digits % 4 == 0 ? nil : bytes.count - digits % 4
   }
 
-  /// `held`: digits of the last group before the padding at `offset`.
-  private static func wrongPadding(_ bytes: [UInt8], _ offset: Int, _ held: Int) -> Int? {
-    guard held >= 2 else { return offset }
-    var wanted = 4 - held
-    for place in offset..<bytes.count where bytes[place] != 0x0A && bytes[place] != 0x0D {
-      guard wanted > 0 else { return place }
-      guard bytes[place] == UInt8(ascii: "=") else { return place - 1 }
-      wanted -= 1
+  /// `groupDigits` is the number of digits in the last group before the padding at `offset`.
+  private static func invalidPaddingOffset(_ bytes: [UInt8], _ offset: Int, _ groupDigits: Int)
+    -> Int?
+  {
+    guard groupDigits >= 2 else { return offset }
+    var remaining = 4 - groupDigits
+    for index in offset..<bytes.count where bytes[index] != 0x0A && bytes[index] != 0x0D {
+      guard remaining > 0 else { return index }
+      guard bytes[index] == UInt8(ascii: "=") else { return index - 1 }
+      remaining -= 1
     }
-    return wanted == 0 ? nil : bytes.count
+    return remaining == 0 ? nil : bytes.count
   }
 
   private static func isDigit(_ byte: UInt8) -> Bool {
@@ -156,8 +160,9 @@ enum GoBase64 {
 }
 
 extension Quantity {
-  /// The text matches Kubernetes' regular expression of a quantity, whatever its suffix means.
-  static func isShaped(_ text: String) -> Bool {
+  /// Returns whether the text matches the Kubernetes regular expression for a quantity, even if its
+  /// suffix is invalid.
+  static func matchesPattern(_ text: String) -> Bool {
     var rest = Array(text.utf8)[...]
     if let first = rest.first, first == UInt8(ascii: "+") || first == UInt8(ascii: "-") {
       rest = rest.dropFirst()

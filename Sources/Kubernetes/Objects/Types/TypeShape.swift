@@ -1,31 +1,31 @@
-/// Where a value of the schema holds objects with fields of their own, by their places among the
-/// schema's types: what is asked of every object that is written looks up no names.
+/// The location of nested objects within a value, with their types as indices into the schema, so
+/// that per-write traversals need no name lookups.
 indirect enum TypeShape: Sendable {
   case object(Int)
   case list(TypeShape)
   case map(TypeShape)
 
-  /// Nil for a value without such objects. `places`: by the names of types.
-  init?(_ type: ValueType, _ places: [String: Int]) {
+  /// Returns nil for a value without nested objects. `typeIndices` maps type names to indices.
+  init?(_ type: FieldType, _ typeIndices: [String: Int]) {
     switch type {
     case .object(let name):
-      guard let place = places[name] else { return nil }
-      self = .object(place)
+      guard let typeIndex = typeIndices[name] else { return nil }
+      self = .object(typeIndex)
     case .list(let element):
-      guard let shape = TypeShape(element, places) else { return nil }
+      guard let shape = TypeShape(element, typeIndices) else { return nil }
       self = .list(shape)
     case .map(let element):
-      guard let shape = TypeShape(element, places) else { return nil }
+      guard let shape = TypeShape(element, typeIndices) else { return nil }
       self = .map(shape)
     case .string, .bytes, .int32, .int64, .double, .boolean, .any: return nil
     }
   }
 
-  /// The type whose objects it holds.
-  var place: Int {
+  /// The index of the type of the nested objects.
+  var typeIndex: Int {
     switch self {
-    case .object(let place): place
-    case .list(let element), .map(let element): element.place
+    case .object(let typeIndex): typeIndex
+    case .list(let element), .map(let element): element.typeIndex
     }
   }
 }

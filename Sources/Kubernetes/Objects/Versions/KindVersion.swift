@@ -1,25 +1,27 @@
 public import JSON
 
-/// Kinds that are served in more versions than the one they are kept in: each version is a view of
-/// the one stored object.
+/// Converts objects between their storage version and other served versions. Each version is a view
+/// of the same stored object.
 ///
-/// What does not fit the other version's type is left as it is, for the schema's check to tell.
+/// Values that do not match the other version's type are left unchanged, for schema validation to
+/// report.
 public enum KindVersion {
-  /// The object in the version that a client asked for. `version` is of the object's own kind.
-  public static func shown(_ object: JSONObject, as version: Kind) -> JSONObject {
+  /// Returns the object in the version that a client requested. `version` must be a version of the
+  /// object's kind.
+  public static func served(_ object: JSONObject, as version: Kind) -> JSONObject {
     convert(object, to: version)
   }
 
-  /// What a client says of an object in another version, in the version that is kept.
+  /// Converts a client's object to the storage version.
   public static func stored(_ object: JSONObject, of kind: Kind) -> JSONObject {
     convert(object, to: kind)
   }
 
   private static func convert(_ object: JSONObject, to kind: Kind) -> JSONObject {
-    let now = object["apiVersion"]?.string ?? ""
-    guard now != kind.apiVersion else { return object }
+    let currentVersion = object["apiVersion"]?.string ?? ""
+    guard currentVersion != kind.apiVersion else { return object }
     var converted = object
-    switch (now, kind.apiVersion) {
+    switch (currentVersion, kind.apiVersion) {
     case ("v1", "events.k8s.io/v1"): converted = EventVersions.toEvents(object)
     case ("events.k8s.io/v1", "v1"): converted = EventVersions.toCore(object)
     case ("autoscaling/v2", "autoscaling/v1"): converted = AutoscalerVersions.toV1(object)

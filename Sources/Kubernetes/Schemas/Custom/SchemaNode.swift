@@ -4,12 +4,12 @@ import JSON
 import Objects
 import Regex
 
-/// A node is the schema of one value, with the keywords that every walk needs read out. A keyword
-/// of a wrong type counts as absent.
+/// The schema of one value, with the commonly used keywords parsed. A keyword of the wrong type is
+/// treated as missing.
 final class SchemaNode: Sendable {
-  /// This is the schema as it was written.
+  /// The source JSON of the schema.
   let source: JSONObject
-  /// The type is nil where the schema has none, or one that OpenAPI does not know.
+  /// The type, or nil if the schema has none or an unknown one.
   let type: JSONType?
   let isRoot: Bool
   let isNullable: Bool
@@ -18,19 +18,19 @@ final class SchemaNode: Sendable {
   let preservesUnknownFields: Bool
   let defaultValue: JSONValue?
   let properties: Properties
-  /// These properties have a default. They stand in the order of the schema.
+  /// The properties that have a default, in schema order.
   let defaults: [(name: String, value: JSONValue)]
   let required: [String]
-  /// This is `additionalProperties` where that is a schema.
+  /// `additionalProperties`, if it is a schema.
   let entries: SchemaNode?
-  /// This is `additionalProperties` where that is a boolean.
+  /// `additionalProperties`, if it is a boolean.
   let allowsEntries: Bool?
   let items: SchemaNode?
   let listKind: ValueList.Kind
-  let limits: Limits?
-  let contents: Contents
-  /// The rules of this node are compiled at their first use.
-  let rules: Deferred<[Rule]>?
+  let constraints: ValueConstraints?
+  let features: Features
+  /// The rules of this node, which are compiled on first use.
+  let rules: Deferred<[ValidationRule]>?
 
   /// The schemas of an object's fields. Names are compared by bytes, as in `JSONObject`.
   struct Properties {
@@ -41,16 +41,17 @@ final class SchemaNode: Sendable {
 
   enum JSONType: String, CaseIterable { case array, boolean, integer, number, object, string }
 
-  /// The contents tell what a node or any below it has, so that walks skip what is not theirs.
-  struct Contents: OptionSet {
+  /// The features that a node or any of its descendants uses, so that traversals can skip
+  /// irrelevant subtrees.
+  struct Features: OptionSet {
     let rawValue: UInt8
-    static let defaults = Contents(rawValue: 1)
-    static let rules = Contents(rawValue: 2)
-    static let uniqueItems = Contents(rawValue: 4)
-    static let embeddedResources = Contents(rawValue: 8)
+    static let defaults = Features(rawValue: 1)
+    static let rules = Features(rawValue: 2)
+    static let uniqueItems = Features(rawValue: 4)
+    static let embeddedResources = Features(rawValue: 8)
   }
 
-  /// The parser's bound on the depth of JSON bounds this recursion, and that of every walk.
+  /// The JSON parser's depth limit bounds this recursion, and that of every traversal.
   init(_ source: JSONObject, isRoot: Bool = false) {
     self.source = source
     self.isRoot = isRoot
@@ -66,63 +67,64 @@ final class SchemaNode: Sendable {
     properties = Properties(
       nodes: Dictionary(fields.map { (ExactString($0.name), $0.node) }) { first, _ in first })
     defaults = fields.compactMap { name, node in node.defaultValue.map { (name, $0) } }
-    required = source.texts("required")
+    required = source.strings("required")
     entries = source["additionalProperties"]?.object.map { SchemaNode($0) }
     allowsEntries = source["additionalProperties"]?.bool
     items = source["items"]?.object.map { SchemaNode($0) }
     listKind =
       switch source["x-kubernetes-list-type"]?.string {
       case "set": .set
-      case "map": .map(keys: source.texts("x-kubernetes-list-map-keys"))
+      case "map": .map(keys: source.strings("x-kubernetes-list-map-keys"))
       default: .atomic
       }
-    limits = Limits(source)
+    constraints = ValueConstraints(source)
     let hasRules = !source.list("x-kubernetes-validations").isEmpty
-    var contents: Contents = [
+    var features: Features = [
       defaultValue == nil ? [] : .defaults, hasRules ? .rules : [],
       listKind == .atomic ? [] : .uniqueItems, isEmbedded ? .embeddedResources : [],
     ]
     for child in fields.map(\.node) + [entries, items].compactMap(\.self) {
-      contents.formUnion(child.contents)
+      features.formUnion(child.features)
     }
-    self.contents = contents
-    rules = hasRules ? Deferred { Rule.all(of: source, isRoot: isRoot) } : nil
+    self.features = features
+    rules = hasRules ? Deferred { ValidationRule.all(of: source, isRoot: isRoot) } : nil
   }
 
-  /// A resource has `apiVersion`, `kind` and `metadata`, whatever its schema says.
+  /// Whether the value is a resource, which has `apiVersion`, `kind` and `metadata` regardless of
+  /// its schema.
   var isResource: Bool { isRoot || isEmbedded }
 
   static let resourceFields = ["apiVersion", "kind", "metadata"]
 
-  /// Returns the schema of an object's member, and how the member is spelled in a path.
+  /// Returns the schema of an object's member, and its path component.
   func member(_ name: String) -> (node: SchemaNode, part: FieldPath.Part)? {
     properties[name].map { ($0, .field(name)) } ?? entries.map { ($0, .key(name)) }
   }
 
-  /// Visits a value and those of its parts whose schemas hold the wanted contents.
+  /// Visits a value and those of its descendants whose schemas use the given features.
   func visit(
-    _ value: JSONValue, holding wanted: Contents, _ findings: inout Findings,
-    _ body: (JSONValue, SchemaNode, inout Findings) -> Void
+    _ value: JSONValue, having requiredFeatures: Features, _ findings: inout FieldErrorCollector,
+    _ body: (JSONValue, SchemaNode, inout FieldErrorCollector) -> Void
   ) {
-    guard contents.contains(wanted) else { return }
+    guard features.contains(requiredFeatures) else { return }
     body(value, self, &findings)
     for field in value.object?.members ?? [] {
       guard let (node, part) = member(field.name) else { continue }
       findings.path.push(part)
-      node.visit(field.value, holding: wanted, &findings, body)
+      node.visit(field.value, having: requiredFeatures, &findings, body)
       findings.path.pop()
     }
     for (index, item) in (value.array ?? []).enumerated() {
       findings.path.push(.index(index))
-      items?.visit(item, holding: wanted, &findings, body)
+      items?.visit(item, having: requiredFeatures, &findings, body)
       findings.path.pop()
     }
   }
 }
 
-/// Limits are the keywords that restrict a value beyond its type. Most nodes have none.
-final class Limits: Sendable {
-  /// These bound the characters of a string, the items of a list and the members of an object.
+/// The keywords that restrict a value beyond its type. Most nodes have none.
+final class ValueConstraints: Sendable {
+  /// The bounds on the characters of a string, the items of a list and the members of an object.
   let length: Count, items: Count, members: Count
   let minimum: Bound?, maximum: Bound?
   let multipleOf: JSONNumber?
@@ -160,8 +162,8 @@ final class Limits: Sendable {
     format = source["format"]?.string.flatMap { name in
       StringFormat(name: name).map { (name, $0) }
     }
-    let written = source.list("enum")
-    choices = written.isEmpty ? nil : (written, Set(written.map(\.withWholeNumber)))
+    let enumValues = source.list("enum")
+    choices = enumValues.isEmpty ? nil : (enumValues, Set(enumValues.map(\.withNormalizedInteger)))
     (allOf, anyOf, oneOf) = (branches("allOf"), branches("anyOf"), branches("oneOf"))
     not = source["not"]?.object.map { SchemaNode($0) }
   }
@@ -170,22 +172,24 @@ final class Limits: Sendable {
 extension JSONObject {
   func list(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
 
-  func texts(_ name: String) -> [String] { list(name).compactMap(\.string) }
+  func strings(_ name: String) -> [String] { list(name).compactMap(\.string) }
 
   func text(_ name: String) -> String { self[name]?.string ?? "" }
 }
 
 extension JSONNumber {
-  /// This is the number where it is an integer. `1.0` is one, as far as a double is exact.
-  var whole: Int64? {
+  /// The number as an integer, if it is one. `1.0` qualifies, within the exact range of a double.
+  var exactInteger: Int64? {
     int64 ?? double.flatMap { $0.magnitude < 0x1p53 ? Int64(exactly: $0) : nil }
   }
 }
 
 extension JSONValue {
-  /// This turns `1.0` into `1`, and leaves any other value as it is.
-  var withWholeNumber: JSONValue {
-    guard case .number(let number) = self, let whole = number.whole else { return self }
-    return .number(JSONNumber(whole))
+  /// The value with an integral number such as `1.0` converted to `1`. Other values are unchanged.
+  var withNormalizedInteger: JSONValue {
+    guard case .number(let number) = self, let exactInteger = number.exactInteger else {
+      return self
+    }
+    return .number(JSONNumber(exactInteger))
   }
 }

@@ -8,21 +8,21 @@ public final class DefinedVersion: Sendable {
   public let isServed: Bool
   public let isStored: Bool
   public let isDeprecated: Bool
-  /// The definition's author may word the warning for a deprecated version.
+  /// The custom warning for a deprecated version, if the definition has one.
   public let deprecationWarning: String?
-  /// The status is written through its own subresource, and only there.
+  /// Whether the status is written only through its own subresource.
   public let hasStatus: Bool
   public let scale: ScalePaths?
-  /// Field selectors may name these, such as `spec.color`.
+  /// The fields that field selectors may use, such as `spec.color`.
   public let selectableFields: [String]
-  /// These are its `additionalPrinterColumns`.
+  /// The version's `additionalPrinterColumns`.
   public let columns: [JSONValue]
   private let readSchema: @Sendable () -> JSONObject
   private let structural: Deferred<StructuralSchema>
-  /// Other targets keep here what they make of this version, such as its merge shapes.
-  public let derivations = Derivations()
+  /// A cache for values that other modules derive from this version, such as its `MergeShapes`.
+  public let derivedValues = DerivedValueCache()
 
-  init(_ json: JSONValue, at place: Int, of definition: StoredObject) {
+  init(_ json: JSONValue, at index: Int, of definition: StoredObject) {
     name = json["name"]?.string ?? ""
     isServed = json["served"]?.bool == true
     isStored = json["storage"]?.bool == true
@@ -35,32 +35,34 @@ public final class DefinedVersion: Sendable {
     }
     columns = json["additionalPrinterColumns"]?.array ?? []
     let read: @Sendable () -> JSONObject = {
-      let version = definition.json["spec"]?["versions"]?.array?[place]
+      let version = definition.json["spec"]?["versions"]?.array?[index]
       return version?["schema"]?["openAPIV3Schema"]?.object ?? JSONObject()
     }
     readSchema = read
     structural = Deferred { StructuralSchema(read()) }
   }
 
-  /// Reads `openAPIV3Schema` anew from the definition's text, which may be a megabyte long.
+  /// `openAPIV3Schema`, parsed on each access from the definition's text, which may be a megabyte
+  /// long.
   public var schemaJSON: JSONObject { readSchema() }
 
   public var schema: StructuralSchema { structural.value }
 
   /// The type of the version's objects in CEL expressions.
-  public var expressionType: CEL.ValueType {
-    guard case .object(let name, var fields)? = RuleShape(schemaJSON, isRoot: true)?.type else {
+  public var expressionType: CEL.CELType {
+    guard case .object(let name, var fields)? = RuleTypeInfo(schemaJSON, isRoot: true)?.type else {
       return .dyn
     }
     fields["metadata"] = .dyn
     return .object(name: name, fields: fields)
   }
 
-  /// Drops what the schema does not know. An object with unreadable metadata stays as it is.
+  /// Removes the fields that the schema does not declare. An object with invalid metadata is
+  /// unchanged.
   func pruned(_ object: JSONObject) -> JSONObject {
     (try? schema.pruned(object).object) ?? object
   }
 
-  /// Prunes an object, and gives it its defaults.
+  /// Prunes an object, and applies its defaults.
   public func normalized(_ object: JSONObject) -> JSONObject { schema.defaulted(pruned(object)) }
 }

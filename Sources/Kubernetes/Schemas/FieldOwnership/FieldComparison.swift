@@ -1,21 +1,21 @@
 import JSON
 
-/// What a write changes (structured-merge-diff Compare).
+/// The fields that a write changes or removes (structured-merge-diff Compare).
 struct FieldComparison: Equatable {
-  /// New, or of another value.
+  /// The fields that were added or have a different value.
   private(set) var changed = FieldSet()
   private(set) var removed = FieldSet()
 
   var isEmpty: Bool { changed.isEmpty && removed.isEmpty }
 
-  init(from old: JSONObject, to new: JSONObject, _ shape: MergeShape, _ walk: FieldWalk) {
-    let difference = Walker(walk: walk).members(
-      old, new, fields: walk.fieldsOf(shape), of: .unknown)
+  init(from old: JSONObject, to new: JSONObject, _ shape: MergeShape, _ walker: FieldWalker) {
+    let difference = Comparer(walker: walker).members(
+      old, new, fields: walker.fieldsOf(shape), of: .unknown)
     changed = difference.changed
     removed = difference.removed
   }
 
-  /// Without what is at or below these paths.
+  /// Returns the comparison without these paths and everything below them.
   func removing(_ excluded: FieldSet) -> FieldComparison {
     var rest = self
     rest.changed = changed.removing(excluded)
@@ -31,17 +31,17 @@ struct FieldComparison: Equatable {
   }
 }
 
-extension FieldWalk {
+extension FieldWalker {
   fileprivate func fieldsOf(_ shape: MergeShape) -> MergeShapes.Fields? {
-    if case .fields(let place) = shape { shapes[place] } else { nil }
+    if case .fields(let index) = shape { shapes[index] } else { nil }
   }
 }
 
-/// Two values side by side.
-private struct Walker {
-  let walk: FieldWalk
+/// Compares two values recursively.
+private struct Comparer {
+  let walker: FieldWalker
 
-  /// Of one value: whether it differs itself, and what differs below it.
+  /// Whether a value itself differs, and which fields below it differ.
   struct Difference {
     var isChanged = false
     var isRemoved = false
@@ -90,11 +90,11 @@ private struct Walker {
   }
 
   private func compare(_ old: JSONValue?, _ new: JSONValue?, _ shape: MergeShape) -> Difference {
-    // Most of an object stays as it was, and is told so without a walk.
+    // Most of an object is unchanged, which an equality check detects without a traversal.
     guard old != new else { return .none }
     let isEmpty = (old?.isEmptyContainer ?? true) && (new?.isEmptyContainer ?? true)
     if isEmpty { return leaf(old, new) }
-    guard let inside = inside(old, new, shape) else {
+    guard let children = children(old, new, shape) else {
       var difference = leaf(old, new)
       // A value without a schema can change between a map and a scalar, with all of its entries.
       if case .unknown = shape {
@@ -105,7 +105,7 @@ private struct Walker {
       return difference
     }
     var difference: Difference
-    switch inside {
+    switch children {
     case .members(let fields, let rest):
       difference = members(
         old?.object ?? JSONObject(), new?.object ?? JSONObject(), fields: fields, of: rest)
@@ -126,20 +126,21 @@ private struct Walker {
     }
   }
 
-  /// How both open; nil where they are compared as a whole. A null is of any form.
-  private func inside(
+  /// Returns how to descend into both values, or nil if they are compared atomically. A null
+  /// matches any form.
+  private func children(
     _ old: JSONValue?, _ new: JSONValue?, _ shape: MergeShape
-  ) -> FieldWalk.Inside? {
-    switch (known(old), known(new)) {
+  ) -> FieldWalker.ChildShapes? {
+    switch (nonNull(old), nonNull(new)) {
     case (nil, nil): return nil
-    case (let value?, nil), (nil, let value?): return walk.inside(shape, value)
+    case (let value?, nil), (nil, let value?): return walker.childShapes(shape, value)
     case (let old?, let new?):
-      guard walk.inside(shape, old) != nil else { return nil }
-      return walk.inside(shape, new)
+      guard walker.childShapes(shape, old) != nil else { return nil }
+      return walker.childShapes(shape, new)
     }
   }
 
-  private func known(_ value: JSONValue?) -> JSONValue? {
+  private func nonNull(_ value: JSONValue?) -> JSONValue? {
     // A bare nil would be a JSON null.
     value?.isNull ?? true ? Optional.none : value
   }
@@ -147,8 +148,8 @@ private struct Walker {
   private func elements(
     _ old: [JSONValue], _ new: [JSONValue], _ keys: [MergeShape.Key]?, _ element: MergeShape
   ) -> Difference {
-    var before = walk.elements(old, keys: keys).sorted { $0.path < $1.path }[...]
-    var after = walk.elements(new, keys: keys).sorted { $0.path < $1.path }[...]
+    var before = walker.elements(old, keys: keys).sorted { $0.path < $1.path }[...]
+    var after = walker.elements(new, keys: keys).sorted { $0.path < $1.path }[...]
     var parts = Parts()
     while var path = (before.first ?? after.first)?.path {
       if let other = after.first?.path { path = min(path, other) }
@@ -157,7 +158,7 @@ private struct Walker {
       if old.count <= 1, new.count <= 1 {
         parts.add(path, compare(old.first?.value, new.first?.value, element))
       } else if old.map(\.value) != new.map(\.value) {
-        // Elements with the same key cannot be told apart, so they count as one.
+        // Elements with the same key are indistinguishable, so they are treated as one.
         parts.add(path, new.isEmpty ? .removal : .change)
       }
     }

@@ -2,24 +2,26 @@ public import JSON
 import Objects
 
 extension ManagedFields {
-  /// A live object whose fields that a client-side apply wrote are the applier's: else what its
-  /// manifest no longer has would stay for ever (kubectl's csaupgrade). The same object where
-  /// nobody applied it so.
+  /// Transfers the fields that client-side apply wrote to the server-side applier. Otherwise,
+  /// fields removed from the manifest would stay forever (kubectl's csaupgrade). Returns the object
+  /// unchanged if client-side apply was never used.
   public static func upgraded(_ live: JSONObject, to manager: FieldManager) -> JSONObject {
     guard var managed = try? ManagedFields(live["metadata"]?["managedFields"]) else { return live }
-    // `kubectl apply` without --server-side writes the last-applied annotation together with the
-    // manifest's fields: the manager that owns the annotation owns these, too.
-    let copy = FieldSet(
+    // Client-side `kubectl apply` writes the last-applied annotation together with the manifest's
+    // fields, so the manager that owns the annotation also owns those fields.
+    let annotationPath = FieldSet(
       path: [.field("metadata"), .field("annotations"), .field(LastApplied.annotation)])
     let owned = managed.entries.filter { entry in
       entry.manager.operation == .update && entry.manager.subresource.isEmpty
-        && !entry.fields.intersection(copy).isEmpty
+        && !entry.fields.intersection(annotationPath).isEmpty
     }
     guard !owned.isEmpty else { return live }
-    managed.entries.removeAll { entry in owned.contains { $0.manager.isSame(as: entry.manager) } }
-    let fields = owned.reduce(FieldSet()) { $0.union($1.fields) }.subtracting(copy)
-    if let place = managed.place(of: manager) {
-      managed.entries[place].fields = managed.entries[place].fields.union(fields)
+    managed.entries.removeAll { entry in
+      owned.contains { $0.manager.sharesEntry(with: entry.manager) }
+    }
+    let fields = owned.reduce(FieldSet()) { $0.union($1.fields) }.subtracting(annotationPath)
+    if let entryIndex = managed.entryIndex(of: manager) {
+      managed.entries[entryIndex].fields = managed.entries[entryIndex].fields.union(fields)
     } else {
       managed.entries.append(Entry(manager: manager, time: owned[0].time, fields: fields))
     }

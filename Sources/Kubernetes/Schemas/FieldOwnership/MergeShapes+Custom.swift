@@ -1,13 +1,13 @@
 import JSON
 
-/// A custom kind's shapes come from its structural schema (kube-openapi schemaconv).
+/// Builds a custom kind's shapes from its structural schema (kube-openapi schemaconv).
 extension MergeShapes {
   init(customSchema schema: JSONObject) {
     self.init(extending: .kubernetes)
     root = fields(of: .object(schema), isResource: true, isAtomic: false)
   }
 
-  /// The parser bounds how deep a schema is, and so this recursion.
+  /// The parser's depth limit for schemas bounds this recursion.
   private mutating func shape(ofCustom schema: JSONValue?) -> MergeShape {
     guard let schema, schema.object != nil else { return .unknown }
     if schema["x-kubernetes-int-or-string"] == true { return .leaf(.scalar) }
@@ -32,7 +32,7 @@ extension MergeShapes {
     let items = schema["items"]
     let element = shape(ofCustom: items)
     switch schema["x-kubernetes-list-type"]?.string {
-    // A set of objects or lists is taken as a whole.
+    // A set of objects or lists is atomic.
     case "set" where items?["type"] != "object" && items?["type"] != "array": return .set
     case "map":
       let keys = (schema["x-kubernetes-list-map-keys"]?.array ?? []).compactMap(\.string).map {
@@ -54,8 +54,8 @@ extension MergeShapes {
     for member in schema["properties"]?.object?.members ?? [] where !implied.contains(member.name) {
       fields.append((member.name, shape(ofCustom: member.value)))
     }
-    let takesOthers = schema["x-kubernetes-preserve-unknown-fields"] == true
-    let place = add(Fields(fields, zero: [], takesOthers: takesOthers))
-    return isAtomic ? .leaf(.atomicObject(place)) : .fields(place)
+    let preservesUnknownFields = schema["x-kubernetes-preserve-unknown-fields"] == true
+    let index = add(Fields(fields, zero: [], preservesUnknownFields: preservesUnknownFields))
+    return isAtomic ? .leaf(.atomicObject(index)) : .fields(index)
   }
 }

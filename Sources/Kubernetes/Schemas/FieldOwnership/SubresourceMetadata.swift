@@ -1,18 +1,18 @@
 public import JSON
 public import Objects
 
-/// The metadata that comes with a write through a subresource. Most kinds take it with their status
-/// (pkg/registry, each strategy's PrepareForUpdate): operators set a finalizer, or an annotation,
-/// together with what they report.
+/// Handles the metadata in a write through a subresource. Most kinds accept it with their status
+/// (pkg/registry, each strategy's PrepareForUpdate), because operators set a finalizer or an
+/// annotation together with the status.
 public enum SubresourceMetadata {
-  /// What a writer may say of an object beside its spec and status.
+  /// The metadata fields that a writer may set.
   private static let fields = ["annotations", "finalizers", "labels", "ownerReferences"]
 
-  /// Which of them a write of the status leaves as they are.
-  public static func keptByStatus(of kind: Kind) -> [String] {
-    switch kind.folder {
+  /// Returns the metadata fields that a status write leaves unchanged.
+  public static func preservedByStatus(of kind: Kind) -> [String] {
+    switch kind.directory {
     case "deployments": ["labels"]
-    // Old kubelets break them.
+    // Old kubelets corrupt owner references.
     case "pods": ["ownerReferences"]
     case "apiservices", "flowschemas", "prioritylevelconfigurations", "resourceclaims",
       "servicecidrs",
@@ -22,20 +22,22 @@ public enum SubresourceMetadata {
     }
   }
 
-  /// What nobody owns by a write of the status, because it does not change it (GetResetFields).
+  /// Returns the fields that a status write cannot own, because it does not change them
+  /// (GetResetFields).
   static func unownedByStatus(of kind: Kind) -> FieldSet {
-    let kept = keptByStatus(of: kind)
+    let preserved = preservedByStatus(of: kind)
     let metadata: [[PathElement]] =
-      kept == fields ? [[.field("metadata")]] : kept.map { [.field("metadata"), .field($0)] }
+      preserved == fields
+      ? [[.field("metadata")]] : preserved.map { [.field("metadata"), .field($0)] }
     return metadata.reduce(FieldSet(path: [.field("spec")])) { $0.union(FieldSet(path: $1)) }
   }
 
-  public static func take(
-    from wanted: JSONObject, into object: inout JSONObject, keeping kept: [String] = []
+  public static func copy(
+    from source: JSONObject, into object: inout JSONObject, keeping preserved: [String] = []
   ) {
-    let meta = wanted["metadata"]
-    object.edit("metadata") { own in
-      for field in fields where !kept.contains(field) { own[field] = meta?[field] }
+    let meta = source["metadata"]
+    object.edit("metadata") { metadata in
+      for field in fields where !preserved.contains(field) { metadata[field] = meta?[field] }
     }
   }
 }

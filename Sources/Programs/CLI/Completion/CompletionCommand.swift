@@ -11,27 +11,29 @@ extension Command {
     runCommand(flags, arguments) { values in
       guard values.operands.count == 1, let script = CompletionScript(rawValue: values.operands[0])
       else {
-        complain("specify one shell: bash, zsh or fish")
+        printError("specify one shell: bash, zsh or fish")
         return 2
       }
-      say(script.text)
+      printOutput(script.text)
       return 0
     }
   }
 
-  /// The scripts call this with the words of the line, of which the last is being typed. It prints
-  /// one candidate in each line, with a tab before its explanation. The exit code 3 leaves the word
-  /// to the shell, as the name of a file.
+  /// The completion scripts call this command with the words of the line, the last of which is
+  /// incomplete. It prints one candidate on each line, with a tab before its description. Exit code
+  /// 3 tells the shell to complete a file name.
   static let complete: Command = Command("__complete", summary: "") {
     FlagSet(command: "keelson __complete")
   } run: { _, words in
     let typed = words.last ?? ""
-    switch WantedWord(after: words.dropLast(), typed: typed, in: Keelson.listedCommands) {
+    switch WordCompletion(after: words.dropLast(), typed: typed, in: Keelson.listedCommands) {
     case .file: return 3
-    case .among(let candidates):
-      for candidate in candidates where candidate.word.hasPrefix(typed) { say(candidate.line) }
-    case .live(let names):
-      for name in names.read() { say(name) }
+    case .candidates(let candidates):
+      for candidate in candidates where candidate.word.hasPrefix(typed) {
+        printOutput(candidate.line)
+      }
+    case .cluster(let names):
+      for name in names.read() { printOutput(name) }
     }
     return 0
   }

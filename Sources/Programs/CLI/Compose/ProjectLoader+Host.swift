@@ -4,17 +4,19 @@ import DockerCore
 import Linux
 
 extension ProjectLoader {
-  /// Returns a loader for this process' folder and variables. The file `-` is the standard input.
-  static func ofThisProcess() throws -> ProjectLoader {
-    // The loader reads a file twice, and the input comes only once.
+  /// Returns a loader for this process's working directory and environment. The file `-` is
+  /// standard input.
+  static func forCurrentProcess() throws -> ProjectLoader {
+    // The loader reads a file twice, but standard input can be read only once.
     var input: Bytes?
-    return ProjectLoader(folder: try resolvedFolder("."), environment: environmentVariables()) {
+    return ProjectLoader(directory: try resolvedDirectory("."), environment: environmentVariables())
+    {
       if $0.hasSuffix("/-") {
         input = try input ?? ManifestFiles.standardInput()
         return input
       }
-      // A folder named .env is Python's, and holds no variables.
-      guard Files.exists($0), try Files.status($0).kind != .folder else { return nil }
+      // A directory named .env is a Python virtual environment, not a file with variables.
+      guard Files.exists($0), try Files.status($0).kind != .directory else { return nil }
       return try Files.read($0)
     }
   }

@@ -11,7 +11,7 @@ import StoreClient
 import StoreClientCore
 import StoreCommands
 
-/// Flags that the commands about objects share, and how such a command runs.
+/// The shared flags and the runner of the commands that operate on objects.
 enum ObjectCommand {
   static func flags(_ name: String, operands: String) -> FlagSet {
     var flags = FlagSet(
@@ -24,7 +24,7 @@ enum ObjectCommand {
     return flags
   }
 
-  /// Files of manifests, as `apply` and `delete` take them.
+  /// Declares the manifest file flags of `apply` and `delete`.
   static func declareFiles(_ flags: inout FlagSet) {
     flags.declare(
       "filename", letter: "f", .repeated,
@@ -38,41 +38,41 @@ enum ObjectCommand {
       help: "skip objects whose kind the cluster does not support, instead of failing")
   }
 
-  /// Parses the flags, connects and runs `body`; gives kubectl's exit code: 1 for anything wrong.
+  /// Parses the flags, connects and runs `body`. Returns 1 for any error, as kubectl does.
   static func run(
     _ flags: FlagSet, _ arguments: [String],
     _ body: @escaping @Sendable (FlagValues, ObjectAccess, EventLoop) async throws -> Int32
   ) -> Int32 {
     if arguments.contains("--help") || arguments.contains("-h") {
-      say(flags.usage, terminator: "")
+      printOutput(flags.usage, terminator: "")
       return 0
     }
     do {
       return try connected(flags, arguments, body)
     } catch let error as FlagError {
-      complain("error: \(error)\nSee '\(flags.command) --help' for usage.")
+      printError("error: \(error)\nSee '\(flags.command) --help' for usage.")
     } catch let failure as ObjectFailure {
-      complain(failure.message)
+      printError(failure.message)
     } catch let failure as BadFlag {
-      complain("error: \(failure.message)")
+      printError("error: \(failure.message)")
     } catch let failure as CommandFailure {
-      complain("error: \(failure.message)")
-      if let hint = failure.hint { complain(hint) }
+      printError("error: \(failure.message)")
+      if let hint = failure.hint { printError(hint) }
     } catch let rejection as Rejection {
       let reason = rejection.reason.isEmpty ? "" : " (\(rejection.reason))"
-      complain("Error from server\(reason): \(rejection.message)")
-    } catch let error as StoreError where error.isRefusal {
-      complain("error: the cluster's data store rejected the request: \(error)")
+      printError("Error from server\(reason): \(rejection.message)")
+    } catch let error as StoreError where error.isRejection {
+      printError("error: the cluster's data store rejected the request: \(error)")
     } catch let error as StoreError {
-      complain("error: the cluster's data store is not responding: \(error)")
-      complain("Check that the cluster is running with 'keelson status', or pass --endpoints.")
+      printError("error: the cluster's data store is not responding: \(error)")
+      printError("Check that the cluster is running with 'keelson status', or pass --endpoints.")
     } catch {
-      complain("error: \(error)")
+      printError("error: \(error)")
     }
     return 1
   }
 
-  /// Parses the flags, and runs `body` with a client of the store that they name.
+  /// Parses the flags, and runs `body` with a client for the store that they specify.
   static func connected<Value: Sendable>(
     _ flags: FlagSet, _ arguments: [String], isQuiet: Bool = false,
     _ body: @escaping @Sendable (FlagValues, ObjectAccess, EventLoop) async throws -> Value
@@ -80,13 +80,14 @@ enum ObjectCommand {
     let values = try flags.parse(arguments, environment: settings(of: flags))
     let path = LocalStore.Host.process.clientFilePath
     let configuration = try ClientConfiguration(values)
-    if let notice = configuration.notice, !isQuiet { complain(notice) }
+    if let notice = configuration.notice, !isQuiet { printError(notice) }
     let loop = try EventLoop()
     Signal.pipe.ignore()
-    // Other endpoints may be another cluster's, whose writes this one's webhooks must not judge.
-    let folder = values.text("endpoints").isEmpty ? Files.folder(of: path) : nil
-    if let folder, !isQuiet { warnIfKubeconfigIsIgnored(clusterPath: folder) }
-    let admission = AdmissionAccess(values: values, folder: folder, loop: loop)
+    // Other endpoints may belong to another cluster, whose writes this cluster's webhooks must not
+    // check.
+    let directory = values.text("endpoints").isEmpty ? Files.directory(of: path) : nil
+    if let directory, !isQuiet { warnIfKubeconfigIsIgnored(clusterPath: directory) }
+    let admission = AdmissionAccess(values: values, directory: directory, loop: loop)
     return try loop.runBlocking {
       let client = try StoreClient(
         endpoints: configuration.endpoints, credentials: configuration.credentials,
@@ -96,9 +97,9 @@ enum ObjectCommand {
         await client.close()
         return value
       } catch let error as StoreError {
-        guard let folder else { throw error }
+        guard let directory else { throw error }
         let endpoints = configuration.endpoints
-        throw wrongHost(error, command: flags.command, directory: folder, endpoints) ?? error
+        throw wrongHost(error, command: flags.command, directory: directory, endpoints) ?? error
       }
     }
   }
@@ -118,7 +119,7 @@ enum ObjectCommand {
           + "or use kubectl.")
     }
     let ports = endpoints.compactMap { $0.split(atLast: ":").flatMap { UInt16($0.after) } }
-    guard !error.isRefusal, !Files.exists(host.clientFilePath),
+    guard !error.isRejection, !Files.exists(host.clientFilePath),
       !ports.contains(where: { host.isListening?($0) == true })
     else { return nil }
     return ObjectFailure(
@@ -128,16 +129,17 @@ enum ObjectCommand {
     )
   }
 
-  /// Without this note, a user whose kubectl points elsewhere could change the wrong cluster.
+  /// Without this warning, a user whose kubectl points elsewhere could change the wrong cluster.
   private static func warnIfKubeconfigIsIgnored(clusterPath: String) {
-    guard let chosen = Machine.environmentValue("KUBECONFIG"), !chosen.isEmpty,
-      let own = try? Files.read(clusterPath + "/kubeconfig"), (try? Files.read(chosen)) != own
+    guard let configured = Machine.environmentValue("KUBECONFIG"), !configured.isEmpty,
+      let local = try? Files.read(clusterPath + "/kubeconfig"),
+      (try? Files.read(configured)) != local
     else { return }
-    complain("Note: this command ignores $KUBECONFIG and uses the cluster in \(clusterPath).")
+    printError("Note: this command ignores $KUBECONFIG and uses the cluster in \(clusterPath).")
   }
 
-  /// Only what concerns the connection comes from the environment: `KEELSON_NAMESPACE` must not
-  /// move a delete.
+  /// Returns the connection settings from the environment. No other flag is read from it, so that
+  /// `KEELSON_NAMESPACE` cannot redirect a delete.
   private static func settings(of flags: FlagSet) -> [String: String] {
     let environment = environmentVariables()
     var settings: [String: String] = [:]
@@ -151,19 +153,19 @@ enum ObjectCommand {
 extension FlagValues {
   /// The namespace that kubectl would use: that of `-n`, or else of the kubeconfig's context.
   var contextNamespace: String {
-    let own = Files.folder(of: LocalStore.Host.process.clientFilePath) + "/kubeconfig"
-    let chosen = Machine.environmentValue("KUBECONFIG")?.split(byte: ":").first.map(String.init)
-    guard !isGiven("namespace"), text("endpoints").isEmpty, case let path = chosen ?? own,
+    let local = Files.directory(of: LocalStore.Host.process.clientFilePath) + "/kubeconfig"
+    let configured = Machine.environmentValue("KUBECONFIG")?.split(byte: ":").first.map(String.init)
+    guard !isGiven("namespace"), text("endpoints").isEmpty, case let path = configured ?? local,
       let context = try? KubeconfigContext(
-        nil, in: Files.read(path), folder: Files.folder(of: path))
+        nil, in: Files.read(path), directory: Files.directory(of: path))
     else { return text("namespace") }
     return context.namespace
   }
 }
 
 extension StoreError {
-  /// Whether a member has answered, though not as it was wished.
-  fileprivate var isRefusal: Bool {
+  /// Whether a store member responded with an error, as opposed to not responding.
+  fileprivate var isRejection: Bool {
     switch self {
     case .status(let status): status.isDefinite
     case .compacted, .watchCanceled, .leaseExpired: true

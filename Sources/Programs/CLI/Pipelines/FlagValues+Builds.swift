@@ -27,15 +27,17 @@ extension FlagValues {
     return values
   }
 
-  /// Enables the add-ons that builds need, if they are missing and the flags name the administrator
-  /// of this host's cluster. Anybody else is told what to ask for.
+  /// Enables the add-ons that builds need, if they are missing and the flags select the
+  /// administrator of this host's cluster. For other users, throws an error that describes what is
+  /// missing.
   func enableBuilds(for client: APIClient, loop: EventLoop) async throws {
     do {
       guard try await client.toolbox().program != nil else { throw BuildFailure(Toolbox.outdated) }
     } catch let missing as BuildFailure {
-      let folder = try ClusterDirectory(clusterPath(self))
-      guard try kubeconfigPath() == folder.kubeconfig else { throw missing }
-      let host = AddOnHost(addOn: .pipelines, plan: try .existing(in: folder), folder: folder)
+      let directory = try ClusterDirectory(clusterPath(self))
+      guard try kubeconfigPath() == directory.kubeconfig else { throw missing }
+      let host = AddOnHost(
+        addOn: .pipelines, plan: try .existing(in: directory), directory: directory)
       try await AddOnSession(host, timeout: .seconds(120), loop: loop).enable(assigning: [])
     }
   }

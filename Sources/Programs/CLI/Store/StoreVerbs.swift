@@ -7,8 +7,8 @@ import Linux
 import StoreClient
 import StoreCommands
 
-/// The verbs of the store's client as rows of `keelson store`: `lease grant` becomes a table
-/// `lease` with a row `grant`.
+/// Builds the subcommands of `keelson store` from the store client's commands: `lease grant`
+/// becomes a table `lease` with a row `grant`.
 enum StoreVerbs {
   static var rows: [Command] {
     var rows: [Command] = []
@@ -25,9 +25,9 @@ enum StoreVerbs {
     return rows + [.completion]
   }
 
-  /// The last arguments of this process, byte for byte: where one is no UTF-8, Swift has replaced
-  /// bytes of it, and a key or value would be another.
-  static func exact(_ arguments: [String]) -> [String] {
+  /// Returns the trailing arguments of this process byte for byte. Swift replaces invalid UTF-8 in
+  /// arguments, which would change a key or a value.
+  static func rawArguments(_ arguments: [String]) -> [String] {
     guard arguments.contains(where: { $0.contains("\u{FFFD}") }) else { return arguments }
     return ProcessArguments.bytes.suffix(arguments.count).map { ArgumentText.text($0) }
   }
@@ -69,21 +69,21 @@ enum StoreVerbs {
       flags: { command.flags }, run: { _, arguments in run(command, arguments) })
   }
 
-  /// On a loop of its own, which this thread runs.
+  /// Runs the command on a new event loop on this thread.
   private static func run(_ command: StoreCommand, _ arguments: [String]) -> Int32 {
     do {
       let loop = try EventLoop()
       let console = CommandConsole.process(loop)
       return try loop.runBlocking { await command.run(arguments, console) }
     } catch {
-      complain("Error: \(error)")
+      printError("Error: \(error)")
       return 1
     }
   }
 }
 
 extension CommandConsole {
-  /// This process's own.
+  /// Returns the console of this process.
   fileprivate static func process(_ loop: EventLoop) -> CommandConsole {
     CommandConsole(
       loop: loop, readPassword: PasswordPrompt.read, readBucket: SnapshotBucket.entries,
@@ -95,8 +95,8 @@ extension CommandConsole {
       lines: standardInputLines,
       readAll: { readStandardInput() },
       readFile: { (path) throws(CommandFailure) in try read(path) },
-      runProgram: { (words, variables) async throws(CommandFailure) in
-        try await execute(words, variables)
+      runProgram: { (arguments, variables) async throws(CommandFailure) in
+        try await execute(arguments, variables)
       },
       connect: { (configuration) throws(StoreError) in
         try StoreClient(
@@ -109,12 +109,12 @@ extension CommandConsole {
     do {
       try stream.write(bytes)
     } catch {
-      exit(afterLosingOutput: error, quietly: CommandFailure.Code.io.rawValue)
+      exit(afterOutputError: error, brokenPipeCode: CommandFailure.Code.io.rawValue)
     }
   }
 
-  /// All of the standard input. Half of a value must not be put for the whole of it: a failed read
-  /// ends the program.
+  /// Reads all of standard input. A failed read exits the program, so that a partial value is never
+  /// written.
   private static func readStandardInput() -> Bytes {
     var all = ByteBuffer()
     do {
@@ -124,7 +124,7 @@ extension CommandConsole {
         all.write(part)
       }
     } catch {
-      complain("Error: cannot read standard input: \(error)")
+      printError("Error: cannot read standard input: \(error)")
       Machine.exit(CommandFailure.Code.io.rawValue)
     }
     return all.take()
@@ -140,7 +140,7 @@ extension CommandConsole {
     }
   }
 
-  /// A thread of its own blocks on the input, so that watches go on meanwhile.
+  /// A dedicated thread blocks on the input, so that watches continue in the meantime.
   private static func standardInputLines() -> AsyncStream<String> {
     AsyncStream { continuation in
       do {
@@ -149,31 +149,31 @@ extension CommandConsole {
           continuation.finish()
         }
       } catch {
-        complain("Error: cannot read standard input: \(error)")
+        printError("Error: cannot read standard input: \(error)")
         continuation.finish()
       }
     }
   }
 
-  /// With this process's input and output; waits for its end on a thread of its own, so that
-  /// connections live on meanwhile.
+  /// Runs a program with this process's standard streams. A dedicated thread waits for it to exit,
+  /// so that connections stay alive in the meantime.
   private static func execute(
-    _ words: [String], _ variables: [String]
+    _ arguments: [String], _ variables: [String]
   ) async throws(CommandFailure) {
     let environment = environmentVariables()
-    guard let name = words.first else { return }
+    guard let name = arguments.first else { return }
     guard let path = Process.find(name, path: environment["PATH"] ?? "/usr/bin:/bin") else {
       throw CommandFailure(.error, "exec: \"\(name)\": executable file not found in $PATH")
     }
-    var specification = ProcessSpecification(path, Array(words.dropFirst()))
+    var specification = ProcessSpecification(path, Array(arguments.dropFirst()))
     specification.environment = environment.map { "\($0.key)=\($0.value)" }.sorted() + variables
     specification.descriptors = [0, 1, 2]
-    let wanted = specification
+    let finalSpecification = specification
     let outcome: Result<ProcessExit, Errno> = await withCheckedContinuation { continuation in
       do throws(Errno) {
         try Thread.start(name: "program") {
           do throws(Errno) {
-            continuation.resume(returning: .success(try Process.spawn(wanted).wait()))
+            continuation.resume(returning: .success(try Process.spawn(finalSpecification).wait()))
           } catch {
             continuation.resume(returning: .failure(error))
           }

@@ -4,42 +4,45 @@ import Docker
 import DockerCore
 
 extension Command {
-  /// Makes a verb with Docker's exit codes: 125 for a wrong flag, and 1 for any other failure.
+  /// Creates a subcommand with Docker's exit codes: 125 for an invalid flag, and 1 for any other
+  /// failure.
   ///
-  /// `usage` is written as `node rm NODE...`, and also says how many operands there may be.
+  /// `usage` has the form `node rm NODE...`, and also determines the allowed number of operands.
   static func swarm(
     _ usage: String, _ summary: String,
     flags declare: @escaping @Sendable (inout FlagSet) -> Void = { _ in },
     run body: @escaping @Sendable (SwarmCall) async throws -> Void
   ) -> Command {
     let words = usage.split(byte: " ").map(String.init)
-    let (verb, wanted) = (words[1], words.dropFirst(2))
+    let (verb, operandNames) = (words[1], words.dropFirst(2))
     let counts =
-      wanted.count { !$0.hasPrefix("[") }...(usage.contains("...") ? Int.max : wanted.count)
+      operandNames.count {
+        !$0.hasPrefix("[")
+      }...(usage.contains("...") ? Int.max : operandNames.count)
     let aliases = [
       "ls": ["list"], "rm": words[0] == "stack" ? ["remove", "down"] : ["remove"], "deploy": ["up"],
     ]
     return Command(verb, aliases: aliases[verb] ?? [], summary: summary) {
       var flags = FlagSet(
-        command: "keelson \(words[0]) \(verb)", operands: wanted.joined(separator: " "))
+        command: "keelson \(words[0]) \(verb)", operands: operandNames.joined(separator: " "))
       declare(&flags)
       flags.declareAPIAccess()
       return flags
     } run: { flags, arguments in
-      let (own, command) =
+      let (flagArguments, command) =
         flags.split(dockerArguments: arguments, hasCommand: usage.contains("COMMAND"))
-      let code = runCommand(flags, own) { values in
-        onLoop { loop in
+      let code = runCommand(flags, flagArguments) { values in
+        runOnEventLoop { loop in
           guard counts.contains(values.operands.count) else {
             throw CommandError("wrong number of arguments", advice: "usage: keelson \(usage)")
           }
           let swarm = SwarmSession(
-            try values.apiClient(loop: loop), say: { say($0) }, warn: { complain($0) })
+            try values.apiClient(loop: loop), output: { printOutput($0) }, warn: { printError($0) })
           do {
             try await body(
               SwarmCall(values: values, operands: values.operands + command, swarm: swarm))
             return 0
-          } catch is SwarmCall.Reported {
+          } catch is SwarmCall.AlreadyReported {
             return 1
           }
         }
@@ -49,7 +52,7 @@ extension Command {
   }
 }
 
-/// Declares the flags that several of Swarm's verbs have.
+/// Declares the flags that several Swarm subcommands share.
 enum SwarmFlags {
   static func format(_ flags: inout FlagSet) {
     flags.declare(

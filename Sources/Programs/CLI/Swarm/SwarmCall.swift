@@ -5,16 +5,16 @@ import DockerCore
 import JSON
 import Linux
 
-/// One call of a verb of Swarm, with the ways of printing and waiting that the verbs share.
+/// One invocation of a Swarm subcommand, with the shared output and wait functions.
 struct SwarmCall: Sendable {
   let values: FlagValues
   let operands: [String]
   let swarm: SwarmSession
 
-  /// All that went wrong has been printed, and only the exit code is left to give.
-  struct Reported: Error {}
+  /// The errors have already been printed, so the command only has to exit with a failure code.
+  struct AlreadyReported: Error {}
 
-  /// Goes on behind an element that fails, as Docker does, and fails at the end.
+  /// Continues after an element fails, as Docker does, and throws at the end.
   func forEach<Element>(_ elements: [Element], _ body: (Element) async throws -> Void) async throws
   {
     var hasFailed = false
@@ -22,20 +22,20 @@ struct SwarmCall: Sendable {
       do {
         try await body(element)
       } catch {
-        complain("Error: \(error)")
+        printError("Error: \(error)")
         hasFailed = true
       }
     }
-    if hasFailed { throw Reported() }
+    if hasFailed { throw AlreadyReported() }
   }
 
-  /// Prints the findings, and fails if one of them is a refusal.
-  func report(_ findings: [Finding]) throws {
-    for finding in findings { complain("\(finding.isRefusal ? "Error" : "warning"): \(finding)") }
-    if findings.contains(where: \.isRefusal) { throw Reported() }
+  /// Prints the findings, and throws if one of them is an error.
+  func report(_ findings: [ComposeFinding]) throws {
+    for finding in findings { printError("\(finding.isError ? "Error" : "warning"): \(finding)") }
+    if findings.contains(where: \.isError) { throw AlreadyReported() }
   }
 
-  func list<Row: Resource>(
+  func list<Row: SwarmResource>(
     _ all: [Row], columns: Listing.Columns = Row.columns, truncates: Bool = false
   ) throws {
     let now = Machine.wallTime()
@@ -43,7 +43,7 @@ struct SwarmCall: Sendable {
       columns, rows: try all.filtered(by: values.repeated("filter")).map { $0.row(now: now) })
     if truncates { listing.truncate() }
     let format = values.boolean("quiet") ? "{{.ID}}" : values.text("format")
-    for line in try listing.lines(format: format) { say(line) }
+    for line in try listing.lines(format: format) { printOutput(line) }
   }
 
   func list(tasks: [SwarmTask]) throws { try list(tasks, truncates: !values.boolean("no-trunc")) }
@@ -54,13 +54,15 @@ struct SwarmCall: Sendable {
     let (format, isPretty) = (values.text("format"), values.boolean("pretty"))
     let printsArray = !isPretty && ["", "json"].contains(format)
     defer {
-      if printsArray { say(JSONValue.array(found).text(format.isEmpty ? .indented : .compact)) }
+      if printsArray {
+        printOutput(JSONValue.array(found).text(format.isEmpty ? .indented : .compact))
+      }
     }
     try await forEach(operands) { reference in
       let object = try find(reference)
       found.append(object)
       if printsArray { return }
-      say(isPretty ? object.yaml : try Listing.lines(of: [object], format: format).joined())
+      printOutput(isPretty ? object.yaml : try Listing.lines(of: [object], format: format).joined())
     }
   }
 
@@ -72,7 +74,7 @@ struct SwarmCall: Sendable {
     }
   }
 
-  /// Reads a file, or for `-` the standard input.
+  /// Reads a file, or standard input for `-`.
   func read(_ path: String) throws -> Bytes {
     do {
       return path == "-" ? try ManifestFiles.standardInput() : try Files.read(path)

@@ -3,14 +3,14 @@ internal import COpenSSL
 
 /// The password hash bcrypt (Provos and Mazières, 1999), in the text form that etcd stores.
 ///
-/// Each call takes about 60 ms at cost 10, and twice as long for each further step.
+/// Each call takes about 60 ms at cost 10, and twice as long for each increment of the cost.
 public enum Bcrypt {
   public static let costs = 4...31
   /// Bytes of a password beyond this have no effect on its hash.
   public static let passwordBytesMax = 72
 
   private static let saltBytes = 16
-  /// Where the salt and the checksum begin in `$2a$10$SALTCHECKSUM`, and its length.
+  /// The offsets of the salt and the checksum in `$2a$10$SALTCHECKSUM`, and its total length.
   private static let (saltStart, checksumStart, textBytes) = (7, 29, 60)
 
   /// Returns a hash with a new random salt.
@@ -58,18 +58,26 @@ public enum Bcrypt {
     }
   }
 
-  // MARK: - bcrypt's base64, which has another alphabet and no padding
+  // MARK: - bcrypt's Base64, which has a different alphabet and no padding
 
   private static let letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
-  private static let (own, standard) = (Array("./\(letters)".utf8), Array("\(letters)+/".utf8))
+  private static let (bcryptAlphabet, standardAlphabet) = (
+    Array("./\(letters)".utf8), Array("\(letters)+/".utf8)
+  )
 
   private static func encode(_ bytes: Bytes) -> String {
-    Bytes(Base64.encode(bytes).utf8.compactMap { standard.firstIndex(of: $0).map { own[$0] } }).text
+    Bytes(
+      Base64.encode(bytes).utf8.compactMap {
+        standardAlphabet.firstIndex(of: $0).map { bcryptAlphabet[$0] }
+      }
+    ).text
   }
 
   /// Decodes the 22 characters of a salt.
   private static func decode(_ text: Bytes) -> Bytes? {
-    let translated = text.array.compactMap { own.firstIndex(of: $0).map { standard[$0] } }
+    let translated = text.array.compactMap {
+      bcryptAlphabet.firstIndex(of: $0).map { standardAlphabet[$0] }
+    }
     guard translated.count == text.count else { return nil }
     return Base64.decode(Bytes(translated).text + "AA")?.prefix(saltBytes)
   }

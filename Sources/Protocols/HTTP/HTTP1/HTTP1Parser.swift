@@ -7,16 +7,17 @@ public import Base
 //     │                                       └ untilClose (client) │
 //     └───────────────────────── .end ◀─────────────────────────────┘
 
-/// Reads the messages of one HTTP/1.1 connection (RFC 9112), however the bytes are cut.
+/// Incrementally parses the messages of one HTTP/1.1 connection (RFC 9112).
 ///
-/// Lines end in CRLF only: readers that take a bare LF disagree with others about message borders.
-/// Only a response's head may have them (§2.2), as servers that are a line of shell write it so.
+/// Lines must end in CRLF, because parsers that accept a bare LF disagree with others about message
+/// boundaries. A bare LF is allowed only in a response head (§2.2), where minimal shell-script
+/// servers use it.
 public struct HTTP1Parser: Sendable {
   public enum Role: Sendable { case server, client }
 
   public let role: Role
   public let limits: HTTP1Limits
-  /// Of a client: the next response answers a HEAD and has no body whatever its fields say.
+  /// Client only: the next response has no body regardless of its fields, as for a HEAD request.
   public var nextResponseHasNoBody = false
   private var state = State.startLine
   private var line = ByteBuffer()
@@ -40,12 +41,12 @@ public struct HTTP1Parser: Sendable {
     self.limits = limits
   }
 
-  /// Whether no byte of a further message has been read.
+  /// Whether no byte of the next message has been read.
   public var isBetweenMessages: Bool {
     if case .startLine = state { headBytes == 0 } else { false }
   }
 
-  /// Takes bytes as they came and appends to `events`. After `.failed` further bytes are ignored.
+  /// Parses received bytes and appends to `events`. Input after `.failed` is ignored.
   public mutating func receive(_ bytes: Bytes, into events: inout [HTTP1Event]) {
     var input = bytes
     do throws(HTTP1Error) {
@@ -59,7 +60,7 @@ public struct HTTP1Parser: Sendable {
     }
   }
 
-  /// The peer ended the connection: completes a body that lasts until then.
+  /// Handles the end of the stream, which completes a body that is delimited by connection close.
   public mutating func receiveEnd(into events: inout [HTTP1Event]) {
     switch state {
     case .untilClose:
@@ -86,18 +87,18 @@ public struct HTTP1Parser: Sendable {
     case .fields:
       guard let text = try readLine(&input) else { return }
       if text.isEmpty { try finishHead(&events) } else { try appendField(text) }
-    case .length(let left):
-      readBody(left, from: &input, &events)
+    case .length(let remaining):
+      readBody(remaining, from: &input, &events)
     case .chunkSize:
       guard let text = try readLine(&input) else { return }
       let size = try chunkSize(text)
       headBytes = 0
       state = size == 0 ? .trailers : .chunk(size)
-    case .chunk(let left):
-      let part = input.prefix(Int(clamping: left))
+    case .chunk(let remaining):
+      let part = input.prefix(Int(clamping: remaining))
       input = input.dropFirst(part.count)
       events.append(.body(part))
-      let rest = left - UInt64(part.count)
+      let rest = remaining - UInt64(part.count)
       state = rest == 0 ? .chunkEnd : .chunk(rest)
     case .chunkEnd:
       guard let text = try readLine(&input) else { return }
@@ -116,12 +117,12 @@ public struct HTTP1Parser: Sendable {
   }
 
   private mutating func readBody(
-    _ left: UInt64, from input: inout Bytes, _ events: inout [HTTP1Event]
+    _ remaining: UInt64, from input: inout Bytes, _ events: inout [HTTP1Event]
   ) {
-    let part = input.prefix(Int(clamping: left))
+    let part = input.prefix(Int(clamping: remaining))
     input = input.dropFirst(part.count)
     events.append(.body(part))
-    let rest = left - UInt64(part.count)
+    let rest = remaining - UInt64(part.count)
     if rest == 0 { finishMessage(&events) } else { state = .length(rest) }
   }
 
@@ -129,21 +130,21 @@ public struct HTTP1Parser: Sendable {
   private mutating func readLine(_ input: inout Bytes) throws(HTTP1Error) -> Bytes? {
     let end = input.firstOffset { $0 == UInt8(ascii: "\n") } ?? input.count
     let isComplete = end < input.count
-    let taken = isComplete ? end + 1 : end
-    headBytes += taken
+    let consumed = isComplete ? end + 1 : end
+    headBytes += consumed
     guard headBytes <= headLimit else { throw isChunked ? .badChunk : .headTooLarge }
-    let part = input.prefix(taken)
-    input = input.dropFirst(taken)
-    // A line that came in one piece is not copied.
+    let part = input.prefix(consumed)
+    input = input.dropFirst(consumed)
+    // A line that arrived in one piece is not copied.
     let isFirst = line.isEmpty
     if !isComplete || !isFirst { line.write(part) }
     guard isComplete else { return nil }
-    let whole = isFirst ? part : line.take()
-    guard whole.count >= 2, whole[whole.count - 2] == UInt8(ascii: "\r") else {
-      if role == .client, !isChunked { return whole.prefix(whole.count - 1) }
+    let fullLine = isFirst ? part : line.take()
+    guard fullLine.count >= 2, fullLine[fullLine.count - 2] == UInt8(ascii: "\r") else {
+      if role == .client, !isChunked { return fullLine.prefix(fullLine.count - 1) }
       throw isChunked ? .badChunk : .badField
     }
-    return whole.prefix(whole.count - 2)
+    return fullLine.prefix(fullLine.count - 2)
   }
 
   private var isChunked: Bool {
@@ -169,7 +170,7 @@ public struct HTTP1Parser: Sendable {
       digits += 1
     }
     guard digits > 0 else { throw .badChunk }
-    // RFC 9112 §7.1.1: extensions behind ";" are ignored; space around it is tolerated.
+    // RFC 9112 §7.1.1: extensions after ";" are ignored, and surrounding space is tolerated.
     guard digits == text.count || [UInt8(ascii: ";"), 0x20, 0x09].contains(text[digits]) else {
       throw .badChunk
     }
@@ -186,7 +187,7 @@ public struct HTTP1Parser: Sendable {
     case .server:
       let head = try HTTP1Syntax.requestHead(first, section)
       events.append(.request(head))
-      try begin(try HTTP1Syntax.bodyFraming(section) ?? .length(0), &events)
+      try startBody(try HTTP1Syntax.bodyFraming(section) ?? .length(0), &events)
     case .client:
       let head = try HTTP1Syntax.responseHead(first, section)
       guard head.status.rawValue >= 200 || head.status == .switchingProtocols else {
@@ -194,16 +195,16 @@ public struct HTTP1Parser: Sendable {
         return
       }
       events.append(.response(head))
-      // The other protocol's bytes are handed on as a body that has no end.
-      if head.status == .switchingProtocols { return try begin(.untilClose, &events) }
+      // Bytes of the upgraded protocol are delivered as a body of unlimited length.
+      if head.status == .switchingProtocols { return try startBody(.untilClose, &events) }
       let isBodiless = nextResponseHasNoBody || head.status.forbidsBody
       nextResponseHasNoBody = false
       let framing = isBodiless ? .length(0) : try HTTP1Syntax.bodyFraming(section)
-      try begin(framing ?? .untilClose, &events)
+      try startBody(framing ?? .untilClose, &events)
     }
   }
 
-  private mutating func begin(
+  private mutating func startBody(
     _ framing: HTTP1BodyFraming, _ events: inout [HTTP1Event]
   ) throws(HTTP1Error) {
     switch framing {

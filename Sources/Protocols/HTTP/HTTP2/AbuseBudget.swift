@@ -1,24 +1,25 @@
-/// How much of something a peer may still do: spent by it, regained by useful work and by time.
+/// A budget that limits potentially abusive actions of a peer. Useful work and elapsed time
+/// replenish it.
 struct AbuseBudget: Sendable {
   let max: Int
-  private(set) var left: Int
+  private(set) var remaining: Int
 
   init(max: Int) {
     self.max = max
-    left = max
+    remaining = max
   }
 
-  /// Whether there was enough left.
+  /// Returns whether the remaining budget was sufficient.
   mutating func spend(_ amount: Int = 1) -> Bool {
-    left -= amount
-    return left >= 0
+    remaining -= amount
+    return remaining >= 0
   }
 
-  mutating func regain(_ amount: Int) {
-    left = min(max, left + amount)
+  mutating func replenish(_ amount: Int) {
+    remaining = min(max, remaining + amount)
   }
 
   mutating func refill() {
-    left = max
+    remaining = max
   }
 }

@@ -1,16 +1,18 @@
 public import Base
 
-/// Cutting bytes into frames, and the frames that concern no header section.
+/// Frame parsing, and handling of control frames.
 extension HTTP2Connection {
-  /// What `input` brings next; its bytes are taken off the front. Nil: all of it is taken. Behind
-  /// `.failed` nothing comes any more.
+  /// Consumes bytes from the front of `input` and returns the next event, or nil when all input is
+  /// consumed. No event follows `.failed`.
   public mutating func next(from input: inout Bytes) -> HTTP2Event? {
-    if let stream = lostStreams.popFirst() { return .reset(stream: stream, .refusedStream) }
+    if let stream = unreportedRefusedStreams.popFirst() {
+      return .reset(stream: stream, .refusedStream)
+    }
     guard !isFailed else { return nil }
-    // An idle connection holds no buffer; one that is asked answers about as much as last time.
+    // An idle connection holds no buffer. Expect about as much output as last time.
     if output.isEmpty, !input.isEmpty { output.reserve(lastOutputBytes) }
     do throws(HTTP2ConnectionError) {
-      if prefaceLeft > 0 { try receivePreface(&input) }
+      if prefaceRemaining > 0 { try receivePreface(&input) }
       while !input.isEmpty {
         if let event = try receiveFrame(&input) { return event }
       }
@@ -20,22 +22,22 @@ extension HTTP2Connection {
     }
   }
 
-  /// Appends all that `bytes` bring to `events`.
+  /// Parses `bytes` and appends all resulting events to `events`.
   public mutating func receive(_ bytes: Bytes, into events: inout [HTTP2Event]) {
     var input = bytes
     while let event = next(from: &input) { events.append(event) }
   }
 
   private mutating func receivePreface(_ input: inout Bytes) throws(HTTP2ConnectionError) {
-    let seen = http2Preface.count - prefaceLeft
-    let part = input.prefix(prefaceLeft)
+    let seen = http2Preface.count - prefaceRemaining
+    let part = input.prefix(prefaceRemaining)
     guard part == http2Preface[seen..<seen + part.count] else { throw .badPreface }
-    prefaceLeft -= part.count
+    prefaceRemaining -= part.count
     input = input.dropFirst(part.count)
   }
 
-  /// Takes one frame, or what there is of it. One that lies whole in `input` is read in place; only
-  /// a short one that is cut by its end is copied.
+  /// Consumes one frame, or the available part of it. A complete frame is read in place; only a
+  /// short, incomplete frame is copied.
   private mutating func receiveFrame(
     _ input: inout Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
@@ -43,15 +45,15 @@ extension HTTP2Connection {
     if partial.isEmpty, input.count >= FrameHeader.bytes {
       let header = FrameHeader(input)
       try check(header)
-      let whole = FrameHeader.bytes + header.length
-      if input.count >= whole {
-        let payload = input[FrameHeader.bytes..<whole]
-        input = input.dropFirst(whole)
+      let frameBytes = FrameHeader.bytes + header.length
+      if input.count >= frameBytes {
+        let payload = input[FrameHeader.bytes..<frameBytes]
+        input = input.dropFirst(frameBytes)
         return try receive(header, payload)
       }
       if isLongData(header) {
         input = input.dropFirst(FrameHeader.bytes)
-        return try beginLongData(header)
+        return try startLongData(header)
       }
     }
     fillPartial(to: FrameHeader.bytes, from: &input)
@@ -60,21 +62,21 @@ extension HTTP2Connection {
     try check(header)
     if isLongData(header) {
       partial.removeAll()
-      return try beginLongData(header)
+      return try startLongData(header)
     }
     fillPartial(to: FrameHeader.bytes + header.length, from: &input)
     guard partial.count == FrameHeader.bytes + header.length else { return nil }
     return try receive(header, partial.take().dropFirst(FrameHeader.bytes))
   }
 
-  private mutating func fillPartial(to wanted: Int, from input: inout Bytes) {
-    let missing = wanted - partial.count
+  private mutating func fillPartial(to count: Int, from input: inout Bytes) {
+    let missing = count - partial.count
     guard missing > 0 else { return }
     partial.write(input.prefix(missing))
     input = input.dropFirst(missing)
   }
 
-  /// What can be said before the payload is there.
+  /// Validates a frame header before its payload has arrived.
   private func check(_ header: FrameHeader) throws(HTTP2ConnectionError) {
     guard header.length <= limits.frameBytesMax else {
       throw .frameTooLarge(bytes: header.length)
@@ -113,18 +115,18 @@ extension HTTP2Connection {
     }
   }
 
-  func spendingFailed(_ hadEnough: Bool, _ abuse: HTTP2Abuse) throws(HTTP2ConnectionError) {
+  func requireBudget(_ hadEnough: Bool, _ abuse: HTTP2Abuse) throws(HTTP2ConnectionError) {
     guard hadEnough else { throw .abuse(abuse) }
   }
 
   mutating func spendControl(_ amount: Int = 1) throws(HTTP2ConnectionError) {
-    try spendingFailed(controlBudget.spend(amount), .controlFlood)
+    try requireBudget(controlBudget.spend(amount), .controlFlood)
   }
 
-  /// Whether nobody has used `stream` yet (RFC 9113 §5.1, idle).
+  /// Whether `stream` has not been opened yet (RFC 9113 §5.1, idle).
   func isIdle(_ stream: UInt32) -> Bool {
-    let isPeers = (stream & 1 == 1) == (role == .server)
-    return isPeers ? stream > lastPeerStream : role == .server || stream >= nextStream
+    let isPeerInitiated = (stream & 1 == 1) == (role == .server)
+    return isPeerInitiated ? stream > lastPeerStream : role == .server || stream >= nextStream
   }
 
   /// The payload without padding (RFC 9113 §6.1, §6.2).
@@ -147,7 +149,8 @@ extension HTTP2Connection {
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     guard header.stream != 0 else { throw .badStream(type: header.type, stream: 0) }
     try spendControl()
-    // RFC 9113 §5.3.2: priorities are deprecated and ignored; §6.3: the size is not.
+    // Priorities are deprecated and ignored (RFC 9113 §5.3.2), but the frame size is still checked
+    // (§6.3).
     guard payload.count == 5 else {
       guard !isIdle(header.stream) else {
         throw .badFrameSize(type: header.type, bytes: payload.count)
@@ -170,7 +173,7 @@ extension HTTP2Connection {
       try spendControl()
       return nil
     }
-    if role == .server { try spendingFailed(resetBudget.spend(), .rapidReset) }
+    if role == .server { try requireBudget(resetBudget.spend(), .rapidReset) }
     remove(slot)
     let code = HTTP2ErrorCode(rawValue: payload.bigEndian32(at: 0))
     return .reset(stream: header.stream, code)
@@ -185,7 +188,7 @@ extension HTTP2Connection {
       throw .badFrameSize(type: header.type, bytes: payload.count)
     }
     hasReceivedSettings = true
-    // Each may touch every stream, so it counts more than other control frames.
+    // SETTINGS can affect every stream, so it costs more than other control frames.
     try spendControl(isAck ? 1 : 10)
     guard !isAck else { return nil }
     let before = peerSettings
@@ -193,25 +196,26 @@ extension HTTP2Connection {
       let identifier = UInt16(payload[offset]) << 8 | UInt16(payload[offset + 1])
       let value = payload.bigEndian32(at: offset + 2)
       try peerSettings.apply(identifier: identifier, value: value)
-      // §4.2 of RFC 7541: the smallest value in between counts, the last one may be larger again.
+      // RFC 7541 §4.2: the smallest value received counts, even if a later one is larger.
       if identifier == HTTP2Settings.headerTableIdentifier && value < 4096 {
-        owesTableSizeUpdate = true
+        needsTableSizeUpdate = true
       }
-      // §6.5.2: a server takes no pushes, and says so by silence or 0.
+      // §6.5.2: a server must omit this setting or set it to 0.
       if identifier == HTTP2Settings.enablePushIdentifier && value == 1 && role == .client {
         throw .badSetting(identifier: identifier, value: value)
       }
     }
     let delta = Int(peerSettings.initialWindow) - Int(before.initialWindow)
-    if delta != 0 { try moveSendWindows(by: delta) }
+    if delta != 0 { try adjustSendWindows(by: delta) }
     try checkOutputFlood()
     FrameHeader(length: 0, type: FrameType.settings, flags: FrameFlags.ack, stream: 0)
       .write(into: &output)
     return nil
   }
 
-  /// RFC 9113 §6.9.2: a changed initial window moves the windows of all streams.
-  private mutating func moveSendWindows(by delta: Int) throws(HTTP2ConnectionError) {
+  /// Adjusts the send windows of all streams after the initial window size changed (RFC 9113
+  /// §6.9.2).
+  private mutating func adjustSendWindows(by delta: Int) throws(HTTP2ConnectionError) {
     for slot in streams.usedSlots {
       streams[slot].sendWindow += delta
       guard streams[slot].sendWindow <= 0x7FFF_FFFF else { throw .flowControl }
@@ -249,7 +253,7 @@ extension HTTP2Connection {
       for stream in streams.usedSlots.map({ streams[$0].id }).filter({ $0 > last }).sorted() {
         guard let slot = streams.find(stream) else { continue }
         remove(slot)
-        lostStreams.append(stream)
+        unreportedRefusedStreams.append(stream)
       }
     }
     return .goAway(lastStream: last, code, debug: payload.dropFirst(8))
@@ -261,7 +265,7 @@ extension HTTP2Connection {
     guard payload.count == 4 else {
       throw .badFrameSize(type: header.type, bytes: payload.count)
     }
-    if updatesDue > 0 { updatesDue -= 1 } else { try spendControl() }
+    if windowUpdatesAllowed > 0 { windowUpdatesAllowed -= 1 } else { try spendControl() }
     let increment = Int(payload.bigEndian32(at: 0) & 0x7FFF_FFFF)
     if header.stream == 0 {
       guard increment > 0 else { throw .zeroIncrement }

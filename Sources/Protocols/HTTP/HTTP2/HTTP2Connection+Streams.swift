@@ -1,11 +1,11 @@
 import Base
 
-/// Header sections, and how streams begin and end.
+/// Header handling and the stream lifecycle.
 extension HTTP2Connection {
   mutating func receiveHeaders(
     _ header: FrameHeader, _ payload: Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    // Streams of a client are odd; a server opens none.
+    // Client streams have odd IDs, and a server never opens a stream.
     guard header.stream & 1 == 1 else {
       throw .badStream(type: header.type, stream: header.stream)
     }
@@ -51,7 +51,7 @@ extension HTTP2Connection {
   private mutating func receiveSection(
     _ stream: UInt32, _ block: Bytes, endStream: Bool
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    // Decoded even where the stream is refused: the table must follow the peer's (§4.3).
+    // Decode even if the stream is rejected, to keep the HPACK table in sync (§4.3).
     let section: HPACKDecoder.Section
     do throws(HPACKError) {
       section = try decoder.decode(block)
@@ -62,7 +62,7 @@ extension HTTP2Connection {
       if streams[slot].isRemoteClosed {
         return try streamError(stream, .streamClosed)
       }
-      // Trailers, or a response: there is nobody to be told more than that.
+      // Oversized trailers or response headers can only be reported with a reset.
       if section.isTooLarge { return try streamError(stream, .enhanceYourCalm) }
       if streams[slot].hasReceivedHeaders {
         return try receiveTrailers(slot, section, endStream: endStream)
@@ -77,34 +77,36 @@ extension HTTP2Connection {
     _ stream: UInt32, _ section: HPACKDecoder.Section, endStream: Bool
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     lastPeerStream = stream
-    guard servedThrough == nil, streams.count < limits.concurrentStreamsMax else {
+    guard lastAcceptedStream == nil, streams.count < limits.concurrentStreamsMax else {
       return try streamError(stream, .refusedStream)
     }
     guard !section.isTooLarge else {
-      return refuseHeaders(stream, endStream: endStream)
+      return rejectOversizedHeaders(stream, endStream: endStream)
     }
-    let verdict = verdict(onRequest: section)
-    let isLengthBroken = endStream && (verdict.contentLength ?? 0) != 0
-    guard verdict.isWellFormed, !isLengthBroken else {
+    let validation = validate(request: section)
+    let isLengthMismatch = endStream && (validation.contentLength ?? 0) != 0
+    guard validation.isWellFormed, !isLengthMismatch else {
       return try streamError(stream, .protocolError)
     }
     let slot = streams.insert(
       stream, sendWindow: Int(peerSettings.initialWindow), receiveWindow: limits.streamWindow)
     streams[slot].hasReceivedHeaders = true
-    streams[slot].contentLeft = verdict.contentLength
+    streams[slot].contentRemaining = validation.contentLength
     if endStream { closeRemote(slot) }
     return .headers(stream: stream, section.fields, endStream: endStream)
   }
 
-  private mutating func verdict(onRequest section: HPACKDecoder.Section) -> HeaderRules.Verdict {
+  private mutating func validate(request section: HPACKDecoder.Section)
+    -> HeaderRules.ValidationResult
+  {
     if let lastRequest, lastRequest.section == section { return lastRequest.verdict }
-    let verdict = HeaderRules.request(section)
-    lastRequest = (section, verdict)
-    return verdict
+    let validate = HeaderRules.request(section)
+    lastRequest = (section, validate)
+    return validate
   }
 
-  /// The stream stays open for an answer that says so (RFC 9113 §10.5.1).
-  private mutating func refuseHeaders(
+  /// Keeps the stream open so that the server can send an error response (RFC 9113 §10.5.1).
+  private mutating func rejectOversizedHeaders(
     _ stream: UInt32, endStream: Bool
   ) -> HTTP2Event {
     let slot = streams.insert(
@@ -118,17 +120,18 @@ extension HTTP2Connection {
     _ slot: Int, _ section: HPACKDecoder.Section, endStream: Bool
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     let stream = streams[slot].id
-    let verdict = HeaderRules.response(section)
-    guard verdict.isWellFormed, !(verdict.isInformational && endStream) else {
+    let validation = HeaderRules.response(section)
+    guard validation.isWellFormed, !(validation.isInformational && endStream) else {
       return try streamError(stream, .protocolError)
     }
-    if verdict.isInformational {
+    if validation.isInformational {
       try spendControl()
       return nil
     }
     streams[slot].hasReceivedHeaders = true
-    // A response to HEAD announces a length that never comes; then END_STREAM is here already.
-    streams[slot].contentLeft = verdict.contentLength
+    // A response to HEAD declares a length but has no body; END_STREAM is then set on these
+    // headers.
+    streams[slot].contentRemaining = validation.contentLength
     if endStream { closeRemote(slot) }
     return .headers(stream: stream, section.fields, endStream: endStream)
   }
@@ -137,28 +140,30 @@ extension HTTP2Connection {
     _ slot: Int, _ section: HPACKDecoder.Section, endStream: Bool
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     let stream = streams[slot].id
-    guard endStream, HeaderRules.trailers(section), (streams[slot].contentLeft ?? 0) == 0 else {
+    guard endStream, HeaderRules.trailers(section), (streams[slot].contentRemaining ?? 0) == 0
+    else {
       return try streamError(stream, .protocolError)
     }
     closeRemote(slot)
     return .trailers(stream: stream, section.fields)
   }
 
-  // MARK: - Ends
+  // MARK: - Closing streams
 
-  /// A frame on a stream that was closed: normal for a while after we reset it, an error otherwise.
+  /// Handles a frame on a closed stream. It is ignored shortly after a local reset, and is an error
+  /// otherwise.
   mutating func receiveOnClosed(
     _ stream: UInt32
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    for place in 0..<recentResets.count where recentResets[place] == stream { return nil }
+    for position in 0..<recentResets.count where recentResets[position] == stream { return nil }
     return try streamError(stream, .streamClosed)
   }
 
-  /// RFC 9113 §5.4.2: ends one stream; the connection goes on.
+  /// Resets one stream and leaves the connection open (RFC 9113 §5.4.2).
   mutating func streamError(
     _ stream: UInt32, _ code: HTTP2ErrorCode
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    try spendingFailed(streamErrorBudget.spend(), .streamErrors)
+    try requireBudget(streamErrorBudget.spend(), .streamErrors)
     try checkOutputFlood()
     let slot = streams.find(stream)
     writeReset(stream: stream, code)
@@ -178,12 +183,12 @@ extension HTTP2Connection {
     }
   }
 
-  /// END_STREAM has just been written.
+  /// Closes the local side after END_STREAM was written.
   mutating func closeLocal(_ slot: Int) {
     streams[slot].isLocalClosed = true
     if streams[slot].isRemoteClosed {
       remove(slot)
-      resetBudget.regain(1)
+      resetBudget.replenish(1)
     } else if role == .server && streams[slot].droppableBytes == 0 {
       writeReset(stream: streams[slot].id, .noError)
       remove(slot)
@@ -193,7 +198,7 @@ extension HTTP2Connection {
   mutating func remove(_ slot: Int) {
     if streams[slot].isScheduled {
       streams[slot].isScheduled = false
-      forgetInRound()
+      markReadyEntryStale()
     }
     streams.remove(slot: slot)
   }
@@ -205,26 +210,26 @@ extension HTTP2Connection {
     recentResets.append(stream)
   }
 
-  /// RFC 9113 §5.4.1: says why in GOAWAY, and takes nothing more.
+  /// Sends GOAWAY with the error code and stops processing input (RFC 9113 §5.4.1).
   mutating func fail(_ error: HTTP2ConnectionError) -> HTTP2Event {
     writeGoAway(last: lastPeerStream, error.code, debug: Bytes())
     isFailed = true
     streams.removeAll()
-    round.removeAll()
-    staleInRound = 0
+    readyStreams.removeAll()
+    staleReadyCount = 0
     partial = ByteBuffer()
     headerBlock = nil
     return .failed(error)
   }
 
-  /// A peer that makes us answer without reading the answers is cut off.
+  /// Throws if the peer keeps triggering replies without reading them.
   func checkOutputFlood() throws(HTTP2ConnectionError) {
     guard output.count <= limits.outputBytesMax + limits.controlOutputBytesMax else {
       throw .abuse(.outputFlood)
     }
   }
 
-  // MARK: - Credit
+  // MARK: - Flow control
 
   mutating func creditConnection() {
     guard uncredited >= limits.connectionWindow / 2 else { return }
@@ -247,13 +252,13 @@ extension HTTP2Connection {
     output.write(bigEndian: UInt32(increment))
   }
 
-  /// Keeps back the stream's credit: the peer may send at most one more window on it.
+  /// Stops sending WINDOW_UPDATE for the stream, so the peer can send at most one more window.
   public mutating func withholdCredit(stream: UInt32) {
     guard let slot = streams.find(stream) else { return }
     streams[slot].withholdsCredit = true
   }
 
-  /// Gives back the credit that was withheld, and again as data comes in.
+  /// Resumes sending WINDOW_UPDATE for the stream, including the withheld credit.
   public mutating func releaseCredit(stream: UInt32) {
     guard let slot = streams.find(stream) else { return }
     streams[slot].withholdsCredit = false

@@ -1,17 +1,17 @@
 public import Base
 
-/// Turns a YAML text into UTF-8 (YAML 1.2.2 section 5.2).
+/// Converts YAML input to UTF-8 (YAML 1.2.2 section 5.2).
 ///
-/// Files are often several ones put together, each in its own encoding: Windows' tools append
-/// UTF-16 to UTF-8. So a byte-order mark, or the zeros that UTF-16 and UTF-32 have in every ASCII
-/// character, count at the start of each line. Marks within the text stay: the scanner takes one
-/// for the start of a file.
+/// The input is often a concatenation of files in different encodings; for example, Windows tools
+/// append UTF-16 to UTF-8. The encoding is therefore detected at the start of each line, from a
+/// byte-order mark or from the zero bytes in UTF-16 and UTF-32 ASCII characters. Marks inside the
+/// text are kept, and the scanner treats each as the start of a file.
 public enum YAMLEncoding: Sendable {
   case utf8
   case utf16(isBigEndian: Bool)
   case utf32(isBigEndian: Bool)
 
-  /// The text in UTF-8. Throws where a line is none in its encoding.
+  /// Returns the text in UTF-8. Throws if a line is invalid in its encoding.
   public static func utf8(_ bytes: Bytes) throws(YAMLError) -> Bytes {
     let text = bytes.array
     let isPlain = !text.contains { $0 == 0 || $0 >= 0xFE }
@@ -21,7 +21,8 @@ public enum YAMLEncoding: Sendable {
     return Bytes(decoder.output)
   }
 
-  /// Of a text, or a line, that begins with these bytes; nil where nothing tells.
+  /// Detects the encoding from the first bytes of a text or line. Returns nil if they are
+  /// inconclusive.
   private init?(startOf bytes: ArraySlice<UInt8>) {
     let start = Array(bytes.prefix(4))
     if start.starts(with: [0xEF, 0xBB, 0xBF]) {
@@ -35,7 +36,7 @@ public enum YAMLEncoding: Sendable {
     } else if start.starts(with: [0xFF, 0xFE]) {
       self = .utf16(isBigEndian: false)
     } else {
-      // Without a mark the first character is ASCII, and its zeros tell.
+      // Without a mark, the first character is ASCII, so its zero bytes identify the encoding.
       switch start.map({ $0 == 0 }) {
       case [true, true, true, false]: self = .utf32(isBigEndian: true)
       case [false, true, true, true]: self = .utf32(isBigEndian: false)
@@ -66,31 +67,31 @@ public enum YAMLEncoding: Sendable {
     mutating func run() throws(YAMLError) {
       while offset < text.count {
         if let found = YAMLEncoding(startOf: text[offset...]) { encoding = found }
-        try takeLine()
+        try decodeLine()
         if output.last == 0x0A { line += 1 }
       }
     }
 
-    /// Up to and with the next line feed, or up to where another encoding's mark stands.
-    private mutating func takeLine() throws(YAMLError) {
+    /// Decodes through the next line feed, or up to the byte-order mark of another encoding.
+    private mutating func decodeLine() throws(YAMLError) {
       let start = output.count
       let unit = encoding.unitBytes
       while offset < text.count {
         if unit == 1, text[offset] >= 0xFE, YAMLEncoding(startOf: text[offset...]) != nil { break }
         guard offset + unit <= text.count else { throw failure(start, "is truncated") }
-        let scalar = try takeScalar(start)
+        let scalar = try decodeScalar(start)
         if scalar == 0x0A { break }
       }
       guard encoding.unitBytes == 1 else { return }
       let added = output[start...]
       guard String(validating: added, as: UTF8.self) == nil else { return }
-      let good = Self.validCount(added)
-      let byte = added[added.startIndex + good]
-      throw YAMLError(reason: .notUTF8(byte), position: position(start, start + good))
+      let validBytes = Self.validCount(added)
+      let byte = added[added.startIndex + validBytes]
+      throw YAMLError(reason: .notUTF8(byte), position: position(start, start + validBytes))
     }
 
-    /// The next character, which goes to the output.
-    private mutating func takeScalar(_ start: Int) throws(YAMLError) -> UInt32 {
+    /// Decodes the next character and appends it to the output.
+    private mutating func decodeScalar(_ start: Int) throws(YAMLError) -> UInt32 {
       var value: UInt32
       switch encoding {
       case .utf8:
@@ -98,13 +99,13 @@ public enum YAMLEncoding: Sendable {
         offset += 1
         return UInt32(output[output.count - 1])
       case .utf16(let isBigEndian):
-        value = takeUnit(2, isBigEndian)
+        value = readCodeUnit(2, isBigEndian)
         if (0xD800..<0xDC00).contains(value), offset + 2 <= text.count {
-          let low = takeUnit(2, isBigEndian)
+          let low = readCodeUnit(2, isBigEndian)
           guard (0xDC00..<0xE000).contains(low) else { throw failure(start, "is not valid UTF-16") }
           value = 0x10000 + (value - 0xD800) << 10 + (low - 0xDC00)
         }
-      case .utf32(let isBigEndian): value = takeUnit(4, isBigEndian)
+      case .utf32(let isBigEndian): value = readCodeUnit(4, isBigEndian)
       }
       guard let scalar = Unicode.Scalar(value) else {
         throw failure(start, "is not valid UTF-16 or UTF-32")
@@ -113,15 +114,15 @@ public enum YAMLEncoding: Sendable {
       return value
     }
 
-    private mutating func takeUnit(_ count: Int, _ isBigEndian: Bool) -> UInt32 {
+    private mutating func readCodeUnit(_ count: Int, _ isBigEndian: Bool) -> UInt32 {
       let bytes = text[offset..<offset + count]
       offset += count
       return (isBigEndian ? Array(bytes) : bytes.reversed())
         .reduce(0) { $0 << 8 | UInt32($1) }
     }
 
-    private func failure(_ start: Int, _ what: String) -> YAMLError {
-      YAMLError(reason: .badEncoding(what), position: position(start, output.count))
+    private func failure(_ start: Int, _ problem: String) -> YAMLError {
+      YAMLError(reason: .badEncoding(problem), position: position(start, output.count))
     }
 
     private func position(_ start: Int, _ end: Int) -> TextPosition {
@@ -129,7 +130,7 @@ public enum YAMLEncoding: Sendable {
       return TextPosition(line: line, column: characters + 1)
     }
 
-    /// Bytes in front of the first that is no UTF-8.
+    /// Returns the length of the valid UTF-8 prefix.
     private static func validCount(_ bytes: ArraySlice<UInt8>) -> Int {
       var codec = UTF8()
       var rest = bytes.makeIterator()

@@ -1,4 +1,4 @@
-/// A place in a text, both from 1; columns count characters (Unicode scalars).
+/// A line and column in a text, both starting at 1. Columns count Unicode scalars.
 public struct TextPosition: Hashable, Comparable, Sendable {
   public let line: Int
   public let column: Int
@@ -16,34 +16,35 @@ public struct TextPosition: Hashable, Comparable, Sendable {
 /// An error in YAML input, or YAML that cannot be converted to JSON, with its position.
 public struct YAMLError: Error, Hashable, Sendable {
   public enum Reason: Hashable, Sendable {
-    /// The first byte that is none.
+    /// The payload is the first invalid byte.
     case notUTF8(UInt8)
-    /// A line that its byte-order mark or its zeros promise to be UTF-16 or UTF-32.
+    /// A line was detected as UTF-16 or UTF-32, but is invalid in that encoding.
     case badEncoding(String)
     case tooLong(limit: Int)
     case tooDeep(limit: Int)
-    /// Aliases make more of the text than this many values.
+    /// Alias expansion produces more than this many values.
     case tooManyValues(limit: Int)
     /// Aliases add more than this many bytes.
     case aliasesTooLarge(limit: Int)
     case tooManyCombiningMarks
     case controlCharacter(UInt8)
-    /// A character that begins nothing: `@`, a backquote, a stray indicator.
-    case cannotStart(UInt8)
-    case tabIndents
-    /// Something of a block where only the rest of a line may stand.
-    case notHere(String)
-    /// What was expected, and what stands there.
+    /// A character that cannot start a token: `@`, a backquote or a stray indicator.
+    case invalidStartCharacter(UInt8)
+    case tabIndentation
+    /// A construct at a position where it is not allowed, such as a block entry in the middle of a
+    /// line.
+    case notAllowedHere(String)
+    /// An unexpected token, with a description of the expected one.
     case expected(String, found: String)
-    /// The text ends within what began there.
+    /// The input ends inside a construct that starts at `from`.
     case unterminated(String, from: TextPosition)
     case unknownEscape(UInt8)
     case badEscape
     case unknownAnchor(String)
     /// A value that its tag does not allow.
-    case notOfTag(String, value: String)
-    /// JSON has no such keys: maps, sequences, null.
-    case keyIsNoScalar
+    case invalidForTag(String, value: String)
+    /// The key is a mapping, a sequence or null, which JSON does not allow.
+    case nonScalarKey
     /// `.inf` and `.nan` have no JSON form.
     case notFinite(String)
     case unknownDirective(String)
@@ -79,17 +80,17 @@ extension YAMLError.Reason {
     case .aliasesTooLarge(let limit): "aliases expand to more than \(limit) bytes"
     case .tooManyCombiningMarks: String.combiningMarksMessage
     case .controlCharacter(let byte): "control character \(byte) is not allowed"
-    case .cannotStart(let byte):
+    case .invalidStartCharacter(let byte):
       "'\(Character(Unicode.Scalar(byte)))' cannot begin a value; put it in quotes"
-    case .tabIndents: "expected spaces before the value, found a tab"
-    case .notHere(let what): "\(what) is not allowed here; check the indentation"
+    case .tabIndentation: "expected spaces before the value, found a tab"
+    case .notAllowedHere(let what): "\(what) is not allowed here; check the indentation"
     case .expected(let what, let found): "expected \(what), found \(found)"
     case .unterminated(let what, let from): "\(what) opened on line \(from.line) is not closed"
     case .unknownEscape(let byte): "invalid escape sequence \\\(Character(Unicode.Scalar(byte)))"
     case .badEscape: "invalid hexadecimal escape sequence"
     case .unknownAnchor(let name): "anchor &\(name) is not defined before this alias"
-    case .notOfTag(let tag, let value): "\"\(value)\" is not a valid \(tag)"
-    case .keyIsNoScalar: "expected a string as the key"
+    case .invalidForTag(let tag, let value): "\"\(value)\" is not a valid \(tag)"
+    case .nonScalarKey: "expected a string as the key"
     case .notFinite(let text):
       "\(text) cannot be represented in JSON; put it in quotes if it is a string"
     case .unknownDirective(let name): "unknown directive %\(name); expected %YAML 1.1 or 1.2"

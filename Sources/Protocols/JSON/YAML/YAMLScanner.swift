@@ -1,21 +1,21 @@
-/// Cuts a YAML text into tokens.
+/// Splits a YAML text into tokens.
 ///
-/// A line's indentation opens and closes blocks. Whether a value is a key shows only at the `:`
-/// behind it, so every place where a key may begin is remembered until its line ends, and the
-/// tokens that open the mapping are put in front of it then.
+/// Indentation opens and closes blocks. A key is recognized only at the `:` that follows it, so
+/// each possible key start is remembered until its line ends. The tokens that open the mapping are
+/// then inserted before it.
 struct YAMLScanner {
   let text: [UInt8]
   private(set) var offset = 0
   private var line = 1
-  /// From 0, in characters.
+  /// The current column in characters, starting at 0.
   private(set) var column = 0
   private(set) var tokens: [YAMLToken] = []
   var flowDepth: Int { flowStarts.count }
-  /// The column of the block that is open; -1 outside of all.
+  /// The column of the innermost open block, or -1 if there is none.
   private(set) var indent = -1
   private var indents: [Int] = []
   var isKeyAllowed = true
-  /// Where a key may have begun, for the block and each open flow collection.
+  /// The possible key start for the block context and for each open flow collection.
   private var possibleKeys: [PossibleKey?] = [nil]
 
   private struct PossibleKey {
@@ -23,15 +23,15 @@ struct YAMLScanner {
     let offset: Int
     let column: Int
     let position: TextPosition
-    /// Nothing but a key can stand there: a block mapping goes on in this column.
+    /// Whether this must be a key, because a block mapping continues in this column.
     let isRequired: Bool
   }
 
-  /// Beyond this many bytes, and on another line, nothing is a key without `?` (YAML 1.2.2 section
+  /// The maximum length of an implicit key, which must also be on one line (YAML 1.2.2 section
   /// 7.4.2).
   private static let keyBytesMax = 1024
 
-  /// Where the flow collections that are open began.
+  /// The start positions of the open flow collections.
   private var flowStarts: [TextPosition] = []
   private let flowDepthMax: Int
 
@@ -43,7 +43,8 @@ struct YAMLScanner {
 
   var position: TextPosition { TextPosition(line: line, column: column + 1) }
 
-  /// All tokens up to the end, or up to what is no token: the last one is `streamEnd` either way.
+  /// Scans until the end or the first error, and returns the error. The last token is always
+  /// `streamEnd`.
   mutating func scan() -> YAMLError? {
     do throws(YAMLError) {
       repeat { try scanToken() } while tokens.last?.content != .streamEnd
@@ -54,13 +55,13 @@ struct YAMLScanner {
     }
   }
 
-  func failure(_ reason: YAMLError.Reason, at place: TextPosition? = nil) -> YAMLError {
-    YAMLError(reason: reason, position: place ?? position)
+  func failure(_ reason: YAMLError.Reason, at location: TextPosition? = nil) -> YAMLError {
+    YAMLError(reason: reason, position: location ?? position)
   }
 
   // MARK: - Bytes
 
-  /// 0 behind the end.
+  /// Returns the byte `ahead` positions after the current one, or 0 past the end.
   func byte(_ ahead: Int = 0) -> UInt8 {
     offset + ahead < text.count ? text[offset + ahead] : 0
   }
@@ -71,24 +72,25 @@ struct YAMLScanner {
   func isBlank(_ ahead: Int = 0) -> Bool { byte(ahead) == 0x20 || byte(ahead) == 0x09 }
   func isBreak(_ ahead: Int = 0) -> Bool { byte(ahead) == 0x0A || byte(ahead) == 0x0D }
 
-  /// White space or the end.
-  func isGap(_ ahead: Int = 0) -> Bool { isEnd(ahead) || isBlank(ahead) || isBreak(ahead) }
+  func isWhitespaceOrEnd(_ ahead: Int = 0) -> Bool {
+    isEnd(ahead) || isBlank(ahead) || isBreak(ahead)
+  }
 
-  /// A byte-order mark: another file begins, which was put behind the ones before.
+  /// Whether a byte-order mark is next, which starts another concatenated file.
   var isFileStart: Bool { byte() == 0xEF && byte(1) == 0xBB && byte(2) == 0xBF }
 
-  /// Where a scalar without quotes ends at the latest.
+  /// Whether a document marker or a new file is next. Either one ends a plain scalar.
   var isDocumentEnd: Bool { isDocumentMark || isFileStart }
 
-  /// `---` or `...` on a line of its own.
+  /// Whether `---` or `...` is next, at the start of a line.
   var isDocumentMark: Bool {
     guard column == 0, byte() == UInt8(ascii: "-") || byte() == UInt8(ascii: ".") else {
       return false
     }
-    return byte(1) == byte() && byte(2) == byte() && isGap(3)
+    return byte(1) == byte() && byte(2) == byte() && isWhitespaceOrEnd(3)
   }
 
-  /// One byte that is no line break.
+  /// Advances by `count` bytes, which must not include a line break.
   mutating func advance(_ count: Int = 1) {
     for _ in 0..<count {
       if byte() & 0xC0 != 0x80 { column += 1 }
@@ -96,7 +98,7 @@ struct YAMLScanner {
     }
   }
 
-  /// A line break, of one byte or two.
+  /// Advances past a line break of one or two bytes.
   mutating func advanceLine() {
     offset += byte() == 0x0D && byte(1) == 0x0A ? 2 : 1
     line += 1
@@ -105,19 +107,19 @@ struct YAMLScanner {
 
   // MARK: - Tokens
 
-  mutating func append(_ content: YAMLToken.Content, at place: TextPosition) {
-    tokens.append(YAMLToken(content: content, position: place))
+  mutating func append(_ content: YAMLToken.Content, at location: TextPosition) {
+    tokens.append(YAMLToken(content: content, position: location))
   }
 
   private mutating func scanToken() throws(YAMLError) {
     try skipToToken()
     try dropStaleKeys()
-    if flowDepth == 0 { unroll(to: column) }
+    if flowDepth == 0 { closeBlocks(to: column) }
     if isAtEnd { return try scanEnd() }
     if isFileStart { return try scanFileStart() }
     if column == 0, byte() == UInt8(ascii: "%") { return try scanDirective() }
     if isDocumentMark { return try scanDocumentMark() }
-    let isBlockEntry = byte() == UInt8(ascii: "-") && isGap(1)
+    let isBlockEntry = byte() == UInt8(ascii: "-") && isWhitespaceOrEnd(1)
     if isBlockEntry { return try scanBlockEntry() }
     switch byte() {
     case UInt8(ascii: "["): try openFlow(.flowSequenceStart)
@@ -125,18 +127,18 @@ struct YAMLScanner {
     case UInt8(ascii: "]"): try closeFlow(.flowSequenceEnd)
     case UInt8(ascii: "}"): try closeFlow(.flowMappingEnd)
     case UInt8(ascii: ","): try scanFlowEntry()
-    case UInt8(ascii: "?") where isGap(1): try scanExplicitKey()
-    case UInt8(ascii: ":") where isGap(1) || flowDepth > 0: try scanValue()
+    case UInt8(ascii: "?") where isWhitespaceOrEnd(1): try scanExplicitKey()
+    case UInt8(ascii: ":") where isWhitespaceOrEnd(1) || flowDepth > 0: try scanValue()
     case UInt8(ascii: "*"), UInt8(ascii: "&"): try scanAnchor()
     case UInt8(ascii: "!"): try scanTag()
     case UInt8(ascii: "|") where flowDepth == 0: try scanBlockScalar(isFolded: false)
     case UInt8(ascii: ">") where flowDepth == 0: try scanBlockScalar(isFolded: true)
     case UInt8(ascii: "'"), UInt8(ascii: "\""): try scanQuoted()
-    case 0x09: throw failure(.tabIndents)
+    case 0x09: throw failure(.tabIndentation)
     case 0..<0x20, 0x7F: throw failure(.controlCharacter(byte()))
     case UInt8(ascii: "@"), UInt8(ascii: "`"), UInt8(ascii: "%"), UInt8(ascii: "|"),
       UInt8(ascii: ">"):
-      throw failure(.cannotStart(byte()))
+      throw failure(.invalidStartCharacter(byte()))
     default: try scanPlain()
     }
   }
@@ -144,7 +146,7 @@ struct YAMLScanner {
   private mutating func skipToToken() throws(YAMLError) {
     while true {
       while byte() == 0x20 || byte() == 0x09 && (flowDepth > 0 || !isKeyAllowed) { advance() }
-      // A line of nothing but white space and a comment indents nothing.
+      // Tabs are allowed on a line with only white space and a comment.
       if byte() == 0x09 {
         var ahead = 0
         while isBlank(ahead) { ahead += 1 }
@@ -163,18 +165,18 @@ struct YAMLScanner {
 
   // MARK: - Keys
 
-  /// Remembers that a key may begin here.
-  mutating func notePossibleKey() throws(YAMLError) {
+  /// Records that a key may start at the current position.
+  mutating func savePossibleKey() throws(YAMLError) {
     let isRequired = flowDepth == 0 && indent == column
     guard isKeyAllowed else { return }
-    try forgetPossibleKey()
+    try removePossibleKey()
     possibleKeys[flowDepth] = PossibleKey(
       token: tokens.count, offset: offset, column: column, position: position,
       isRequired: isRequired)
   }
 
-  /// Nothing that has begun in this collection is a key any more.
-  mutating func forgetPossibleKey() throws(YAMLError) {
+  /// Discards the possible key of the current collection. Throws if a key was required.
+  mutating func removePossibleKey() throws(YAMLError) {
     if let key = possibleKeys[flowDepth], key.isRequired {
       throw failure(.expected("':' after the key", found: "none"), at: key.position)
     }
@@ -182,29 +184,29 @@ struct YAMLScanner {
   }
 
   private mutating func dropStaleKeys() throws(YAMLError) {
-    for place in possibleKeys.indices {
-      guard let key = possibleKeys[place] else { continue }
+    for level in possibleKeys.indices {
+      guard let key = possibleKeys[level] else { continue }
       guard key.position.line < line || offset - key.offset > Self.keyBytesMax else { continue }
       if key.isRequired {
         throw failure(.expected("':' after the key", found: "none"), at: key.position)
       }
-      possibleKeys[place] = nil
+      possibleKeys[level] = nil
     }
   }
 
   // MARK: - Blocks
 
-  /// Opens a block where the text is indented deeper; `token` is where its first token stands.
-  private mutating func roll(
-    to column: Int, _ content: YAMLToken.Content, before token: Int, at place: TextPosition
+  /// Opens a block if `column` is indented deeper, inserting its start token at index `token`.
+  private mutating func openBlock(
+    to column: Int, _ content: YAMLToken.Content, before token: Int, at location: TextPosition
   ) {
     guard flowDepth == 0, indent < column else { return }
     indents.append(indent)
     indent = column
-    tokens.insert(YAMLToken(content: content, position: place), at: token)
+    tokens.insert(YAMLToken(content: content, position: location), at: token)
   }
 
-  private mutating func unroll(to column: Int) {
+  private mutating func closeBlocks(to column: Int) {
     while indent > column {
       append(.blockEnd, at: position)
       indent = indents.removeLast()
@@ -213,25 +215,25 @@ struct YAMLScanner {
 
   private mutating func scanEnd() throws(YAMLError) {
     if let start = flowStarts.last { throw failure(.unterminated("'[' or '{'", from: start)) }
-    unroll(to: -1)
-    try forgetPossibleKey()
+    closeBlocks(to: -1)
+    try removePossibleKey()
     append(.streamEnd, at: position)
   }
 
   private mutating func scanDocumentMark() throws(YAMLError) {
     if let start = flowStarts.last { throw failure(.unterminated("'[' or '{'", from: start)) }
-    unroll(to: -1)
-    try forgetPossibleKey()
+    closeBlocks(to: -1)
+    try removePossibleKey()
     isKeyAllowed = false
     append(byte() == UInt8(ascii: "-") ? .documentStart : .documentEnd, at: position)
     advance(3)
   }
 
-  /// What the file before left open ends; its last line may lack a line break.
+  /// Closes the blocks of the previous file, whose last line may lack a line break.
   private mutating func scanFileStart() throws(YAMLError) {
     if let start = flowStarts.last { throw failure(.unterminated("'[' or '{'", from: start)) }
-    unroll(to: -1)
-    try forgetPossibleKey()
+    closeBlocks(to: -1)
+    try removePossibleKey()
     isKeyAllowed = true
     append(.documentEnd, at: position)
     offset += 3
@@ -239,35 +241,35 @@ struct YAMLScanner {
   }
 
   private mutating func scanDirective() throws(YAMLError) {
-    if flowDepth > 0 { throw failure(.notHere("a directive")) }
-    unroll(to: -1)
-    try forgetPossibleKey()
+    if flowDepth > 0 { throw failure(.notAllowedHere("a directive")) }
+    closeBlocks(to: -1)
+    try removePossibleKey()
     isKeyAllowed = false
-    let place = position
+    let location = position
     let start = offset
     skipComment()
-    let words = String(decoding: text[start + 1..<offset].prefix(256), as: UTF8.self)
+    let fields = String(decoding: text[start + 1..<offset].prefix(256), as: UTF8.self)
       .split(whereSeparator: { $0 == " " || $0 == "\t" })
-    guard words.first == "YAML", words.count >= 2, words[1] == "1.1" || words[1] == "1.2" else {
-      throw failure(.unknownDirective(words.first.map(String.init) ?? ""), at: place)
+    guard fields.first == "YAML", fields.count >= 2, fields[1] == "1.1" || fields[1] == "1.2" else {
+      throw failure(.unknownDirective(fields.first.map(String.init) ?? ""), at: location)
     }
   }
 
   private mutating func scanBlockEntry() throws(YAMLError) {
-    guard flowDepth == 0 else { throw failure(.cannotStart(byte())) }
-    guard isKeyAllowed else { throw failure(.notHere("a sequence entry ('-')")) }
-    roll(to: column, .blockSequenceStart, before: tokens.count, at: position)
-    try forgetPossibleKey()
+    guard flowDepth == 0 else { throw failure(.invalidStartCharacter(byte())) }
+    guard isKeyAllowed else { throw failure(.notAllowedHere("a sequence entry ('-')")) }
+    openBlock(to: column, .blockSequenceStart, before: tokens.count, at: position)
+    try removePossibleKey()
     append(.blockEntry, at: position)
     advance()
   }
 
   private mutating func scanExplicitKey() throws(YAMLError) {
     if flowDepth == 0 {
-      guard isKeyAllowed else { throw failure(.notHere("a mapping key")) }
-      roll(to: column, .blockMappingStart, before: tokens.count, at: position)
+      guard isKeyAllowed else { throw failure(.notAllowedHere("a mapping key")) }
+      openBlock(to: column, .blockMappingStart, before: tokens.count, at: position)
     }
-    try forgetPossibleKey()
+    try removePossibleKey()
     isKeyAllowed = flowDepth == 0
     append(.key, at: position)
     advance()
@@ -276,13 +278,13 @@ struct YAMLScanner {
   private mutating func scanValue() throws(YAMLError) {
     if let key = possibleKeys[flowDepth] {
       tokens.insert(YAMLToken(content: .key, position: key.position), at: key.token)
-      roll(to: key.column, .blockMappingStart, before: key.token, at: key.position)
+      openBlock(to: key.column, .blockMappingStart, before: key.token, at: key.position)
       possibleKeys[flowDepth] = nil
       isKeyAllowed = false
     } else {
       if flowDepth == 0 {
-        guard isKeyAllowed else { throw failure(.notHere("a second ': ' on the same line")) }
-        roll(to: column, .blockMappingStart, before: tokens.count, at: position)
+        guard isKeyAllowed else { throw failure(.notAllowedHere("a second ': ' on the same line")) }
+        openBlock(to: column, .blockMappingStart, before: tokens.count, at: position)
       }
       isKeyAllowed = flowDepth == 0
     }
@@ -294,7 +296,7 @@ struct YAMLScanner {
 
   private mutating func openFlow(_ content: YAMLToken.Content) throws(YAMLError) {
     guard flowDepth < flowDepthMax else { throw failure(.tooDeep(limit: flowDepthMax)) }
-    try notePossibleKey()
+    try savePossibleKey()
     flowStarts.append(position)
     possibleKeys.append(nil)
     isKeyAllowed = true
@@ -303,8 +305,8 @@ struct YAMLScanner {
   }
 
   private mutating func closeFlow(_ content: YAMLToken.Content) throws(YAMLError) {
-    guard flowDepth > 0 else { throw failure(.cannotStart(byte())) }
-    try forgetPossibleKey()
+    guard flowDepth > 0 else { throw failure(.invalidStartCharacter(byte())) }
+    try removePossibleKey()
     possibleKeys.removeLast()
     flowStarts.removeLast()
     isKeyAllowed = false
@@ -313,8 +315,8 @@ struct YAMLScanner {
   }
 
   private mutating func scanFlowEntry() throws(YAMLError) {
-    guard flowDepth > 0 else { throw failure(.cannotStart(byte())) }
-    try forgetPossibleKey()
+    guard flowDepth > 0 else { throw failure(.invalidStartCharacter(byte())) }
+    try removePossibleKey()
     isKeyAllowed = true
     append(.flowEntry, at: position)
     advance()
@@ -323,35 +325,35 @@ struct YAMLScanner {
   // MARK: - Properties
 
   private mutating func scanAnchor() throws(YAMLError) {
-    try notePossibleKey()
+    try savePossibleKey()
     isKeyAllowed = false
-    let place = position
+    let location = position
     let isAlias = byte() == UInt8(ascii: "*")
     advance()
     let start = offset
     while isNameByte(byte()) { advance() }
     let name = String(decoding: text[start..<offset], as: UTF8.self)
-    guard !name.isEmpty, isGap() || "?:,]}%@`".utf8.contains(byte()) else {
+    guard !name.isEmpty, isWhitespaceOrEnd() || "?:,]}%@`".utf8.contains(byte()) else {
       throw failure(
         .expected("letters, digits, - or _ after \(isAlias ? "*" : "&")", found: "none"))
     }
-    append(isAlias ? .alias(name) : .anchor(name), at: place)
+    append(isAlias ? .alias(name) : .anchor(name), at: location)
   }
 
   private mutating func scanTag() throws(YAMLError) {
-    try notePossibleKey()
+    try savePossibleKey()
     isKeyAllowed = false
-    let place = position
+    let location = position
     if byte(1) == UInt8(ascii: "<") {
       let start = offset
-      while !isGap(), byte() != UInt8(ascii: ">") { advance() }
+      while !isWhitespaceOrEnd(), byte() != UInt8(ascii: ">") { advance() }
       if byte() == UInt8(ascii: ">") { advance() }
-      return append(.tag(String(decoding: text[start..<offset], as: UTF8.self)), at: place)
+      return append(.tag(String(decoding: text[start..<offset], as: UTF8.self)), at: location)
     }
-    append(.tag(takeWord()), at: place)
+    append(.tag(scanWord()), at: location)
   }
 
-  /// Of an anchor, as YAML 1.1's readers take it.
+  /// Whether the byte is allowed in an anchor name, as in YAML 1.1 parsers.
   private func isNameByte(_ byte: UInt8) -> Bool {
     switch byte {
     case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
@@ -361,10 +363,10 @@ struct YAMLScanner {
     }
   }
 
-  /// Up to white space or what ends a value in a flow collection.
-  private mutating func takeWord() -> String {
+  /// Scans up to white space or a flow indicator.
+  private mutating func scanWord() -> String {
     let start = offset
-    while !isGap(), !isFlowIndicator(byte()) { advance() }
+    while !isWhitespaceOrEnd(), !isFlowIndicator(byte()) { advance() }
     return String(decoding: text[start..<offset], as: UTF8.self)
   }
 

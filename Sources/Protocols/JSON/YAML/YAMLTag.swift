@@ -1,15 +1,15 @@
 import Base
 
-/// The tags of YAML's core (YAML 1.2.2 chapter 10), and what plain words mean.
+/// The tags of the YAML core schema (YAML 1.2.2 chapter 10), and the resolution of plain scalars.
 enum YAMLTag: String {
   case text = "string"
   case integer = "integer"
   case float = "float"
   case boolean = "boolean"
   case null = "null"
-  /// Base 64 of a text.
+  /// A base64-encoded string.
   case binary = "base64 string"
-  /// `!`, and every tag beyond the core: a scalar is a text whatever it looks like.
+  /// `!` or any non-core tag. A scalar with this tag is always a string.
   case other = "string or collection"
 
   init(_ tag: String) {
@@ -32,21 +32,21 @@ enum YAMLTag: String {
     }
   }
 
-  /// What a scalar means: by its tag, else by its look where it has no quotes.
+  /// Resolves a scalar by its tag or, if it is plain and untagged, by its content.
   static func resolve(
-    _ text: String, _ isPlain: Bool, _ tag: YAMLTag?, at place: TextPosition
+    _ text: String, _ isPlain: Bool, _ tag: YAMLTag?, at position: TextPosition
   ) throws(YAMLError) -> JSONValue {
-    guard let tag else { return isPlain ? try plain(text, at: place) : .string(text) }
-    let problem = YAMLError(reason: .notOfTag(tag.rawValue, value: text), position: place)
+    guard let tag else { return isPlain ? try plain(text, at: position) : .string(text) }
+    let problem = YAMLError(reason: .invalidForTag(tag.rawValue, value: text), position: position)
     if tag == .binary {
       let digits = text.utf8.filter { $0 != 0x0A && $0 != 0x0D }
       guard let bytes = Base64.decode(String(decoding: digits, as: UTF8.self)) else {
         throw problem
       }
-      return .string(JSONParser.mended(bytes.array[...]))
+      return .string(JSONParser.replacingInvalidUTF8(bytes.array[...]))
     }
     if tag == .text || tag == .other { return .string(text) }
-    switch (tag, try plain(text, at: place)) {
+    switch (tag, try plain(text, at: position)) {
     case (.null, .null): return .null
     case (.boolean, .bool(let flag)): return .bool(flag)
     case (.float, .number(let number)): return .number(number)
@@ -56,16 +56,17 @@ enum YAMLTag: String {
     }
   }
 
-  /// The text of a key: JSON's keys are texts, and kubectl's YAML reader turns numbers and booleans
-  /// into such. Nil for any other.
+  /// Converts a key to a string. Like kubectl, it converts numbers and Booleans. Returns nil for
+  /// other types.
   ///
-  /// `written`: what the key is made of, since `1e6` and `1000000` are one number and two keys.
-  static func keyText(_ key: JSONValue, written: YAMLToken.Content) -> String? {
+  /// `token` is the key's source token, because `1e6` and `1000000` are equal numbers but different
+  /// keys.
+  static func keyText(_ key: JSONValue, token: YAMLToken.Content) -> String? {
     switch key {
     case .string(let text): return text
     case .bool(let flag): return flag ? "true" : "false"
     case .number(let number):
-      guard case .scalar(let text, isPlain: true) = written, isFloat(text) else {
+      guard case .scalar(let text, isPlain: true) = token, isFloat(text) else {
         return number.text
       }
       return GoNumber.keyText(number.double ?? 0)
@@ -73,19 +74,21 @@ enum YAMLTag: String {
     }
   }
 
-  /// Whether a plain word is just itself.
+  /// Whether the text resolves to a string when written as a plain scalar.
   static func isText(_ text: String) -> Bool {
     (try? plain(text, at: TextPosition(line: 1, column: 1)).string != nil && text != "<<") ?? false
   }
 
-  private static func plain(_ text: String, at place: TextPosition) throws(YAMLError) -> JSONValue {
+  private static func plain(_ text: String, at position: TextPosition) throws(YAMLError)
+    -> JSONValue
+  {
     switch text {
     case "", "~", "null", "Null", "NULL": return .null
     case "true", "True", "TRUE", "yes", "Yes", "YES", "y", "Y", "on", "On", "ON": return true
     case "false", "False", "FALSE", "no", "No", "NO", "n", "N", "off", "Off", "OFF": return false
     case ".inf", ".Inf", ".INF", "+.inf", "+.Inf", "+.INF", "-.inf", "-.Inf", "-.INF", ".nan",
       ".NaN", ".NAN":
-      throw YAMLError(reason: .notFinite(text), position: place)
+      throw YAMLError(reason: .notFinite(text), position: position)
     case "<<": return .string(text)
     default: break
     }
@@ -106,15 +109,15 @@ enum YAMLTag: String {
 
   private static func number(_ text: String) -> JSONValue? {
     let (unsigned, isNegative) = parts(of: text)
-    return whole(unsigned, isNegative).map(JSONValue.number) ?? float(unsigned, isNegative)
+    return parseInteger(unsigned, isNegative).map(JSONValue.number) ?? float(unsigned, isNegative)
   }
 
   private static func isFloat(_ text: String) -> Bool {
     let (unsigned, isNegative) = parts(of: text)
-    return whole(unsigned, isNegative) == nil
+    return parseInteger(unsigned, isNegative) == nil
   }
 
-  /// Without underscores and sign; whether it is a minus.
+  /// Returns the number without underscores and sign, and whether it is negative.
   private static func parts(of text: String) -> (unsigned: String, isNegative: Bool) {
     let bytes = text.utf8.filter { $0 != UInt8(ascii: "_") }
     let isNegative = bytes.first == UInt8(ascii: "-")
@@ -122,13 +125,13 @@ enum YAMLTag: String {
     return (String(decoding: bytes.dropFirst(hasSign ? 1 : 0), as: UTF8.self), isNegative)
   }
 
-  /// Decimal, `0x`, `0o`, `0b`, and octal with a leading 0 as in YAML 1.1.
-  private static func whole(_ unsigned: String, _ isNegative: Bool) -> JSONNumber? {
+  /// Parses an integer: decimal, `0x`, `0o`, `0b`, or octal with a leading 0 as in YAML 1.1.
+  private static func parseInteger(_ unsigned: String, _ isNegative: Bool) -> JSONNumber? {
     var digits = Substring(unsigned)
     var radix = 10
     let prefix = digits.prefix(2).lowercased()
-    if let marked = ["0x": 16, "0o": 8, "0b": 2][prefix] {
-      radix = marked
+    if let prefixRadix = ["0x": 16, "0o": 8, "0b": 2][prefix] {
+      radix = prefixRadix
       digits = digits.dropFirst(2)
     } else if digits.count > 1, digits.first == "0" {
       radix = 8
@@ -143,24 +146,24 @@ enum YAMLTag: String {
   /// `[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?`
   private static func float(_ unsigned: String, _ isNegative: Bool) -> JSONValue? {
     var rest = Substring(unsigned)
-    let whole = takeDigits(&rest)
+    let integerPart = consumeDigits(&rest)
     var fraction = Substring()
     if rest.first == "." {
       rest = rest.dropFirst()
-      fraction = takeDigits(&rest)
+      fraction = consumeDigits(&rest)
     }
-    guard !whole.isEmpty || !fraction.isEmpty else { return nil }
+    guard !integerPart.isEmpty || !fraction.isEmpty else { return nil }
     if let letter = rest.first, letter == "e" || letter == "E" {
       rest = rest.dropFirst()
       if let sign = rest.first, sign == "-" || sign == "+" { rest = rest.dropFirst() }
-      guard !takeDigits(&rest).isEmpty else { return nil }
+      guard !consumeDigits(&rest).isEmpty else { return nil }
     }
-    // Go reads what is beyond a double's range as a text.
+    // Go treats a number outside the range of a double as a string.
     guard rest.isEmpty, let magnitude = Double(unsigned), magnitude.isFinite else { return nil }
     return JSONNumber(go: isNegative ? -magnitude : magnitude).map(JSONValue.number)
   }
 
-  private static func takeDigits(_ rest: inout Substring) -> Substring {
+  private static func consumeDigits(_ rest: inout Substring) -> Substring {
     let digits = rest.prefix { $0.utf8.count == 1 && $0.utf8.first.map(isDigit) == true }
     rest = rest.dropFirst(digits.count)
     return digits

@@ -8,15 +8,15 @@ public struct HTTPResponse: Hashable, Sendable {
   public let body: Bytes
 }
 
-/// Why a request got no response.
+/// The reason why a request received no complete response.
 public enum HTTPClientError: Error, Hashable, Sendable {
   case unreachable(DialError)
   /// Neither `http` nor `https`, or `https` without a TLS context.
   case unsupportedScheme(String)
   /// The response is not HTTP/1.1.
-  case broken(HTTP1Error)
+  case invalidResponse(HTTP1Error)
   /// The connection ended before the response was complete.
-  case cutShort(ChannelCloseReason)
+  case truncated(ChannelCloseReason)
   case bodyTooLarge(bytesMax: Int)
   case timedOut
   case invalidProxy(HTTPProxy.Invalid)

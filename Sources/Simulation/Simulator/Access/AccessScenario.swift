@@ -5,11 +5,11 @@ import Protobuf
 import Raft
 import StoreServerCore
 
-/// Users and locks under faults: no two clients hold a lock at once, and a permission stays
-/// revoked at every member, whichever leads.
+/// Tests users and locks under faults: no two clients hold a lock simultaneously, and a revoked
+/// permission stays revoked on every member, across leader changes.
 final class AccessScenario {
   let calls: ScriptedCalls
-  private unowned let world: World
+  private unowned let world: SimulationWorld
   /// The keys whose permission was revoked, with every outcome known.
   private var revokedKeys: [Bytes] = []
   private var keyCount = 0
@@ -27,7 +27,7 @@ final class AccessScenario {
     ClientIdentity(commonName: "", organizations: [], user: .token(name: name, revision: 1 << 40))
   }
 
-  init(in world: World) {
+  init(in world: SimulationWorld) {
     self.world = world
     calls = ScriptedCalls(in: world)
   }
@@ -35,7 +35,7 @@ final class AccessScenario {
   func run() {
     world.startStore()
     setUp(step: 0)
-    world.queue.plan(.heal, after: world.plan.faultTime)
+    world.queue.schedule(.heal, after: world.plan.faultTime)
     world.runUntil(Instant(nanoseconds: 0) + world.plan.faultTime + world.plan.healingTime) {
       false
     }
@@ -87,12 +87,12 @@ final class AccessScenario {
   }
 
   private var appliedIndexes: [LogIndex] {
-    world.hosts.compactMap { $0.member?.figures.appliedIndex }
+    world.hosts.compactMap { $0.member?.stats.appliedIndex }
   }
 
   private func use(_ key: Bytes) {
     // A member that has not yet seen authentication enabled ignores tokens. The write is then
-    // refused with an error that both etcd's client and ours retry.
+    // rejected with an error that both etcd's client and Keelson's retry.
     let mayIgnoreToken = appliedIndexes.contains { $0 < enabledIndex ?? $0 }
     calls.call(.put, PutRequest(key: key, value: key), as: Self.app) { [unowned self] status in
       if status == .userNameEmpty, mayIgnoreToken { return use(key) }
@@ -114,7 +114,7 @@ final class AccessScenario {
     }
   }
 
-  /// Reads or writes a key after its revocation was acknowledged, as the user or as nobody.
+  /// Reads or writes a key after its revocation was acknowledged, as the user or unauthenticated.
   private func probe() {
     let key = revokedKeys.isEmpty ? nil : revokedKeys.suffix(1 + world.random.below(4)).first
     let identity = key == nil || world.random.chance(Ratio(1, in: 4)) ? nil : Self.app

@@ -1,20 +1,22 @@
 import Base
 public import EtcdAPI
 
-/// Whether every acknowledged write is there at the end: no key is older than the last change of it
-/// that a client was told of.
+/// Checks that no acknowledged write is lost: at the end, no key is older than its last
+/// acknowledged change.
 public enum AcknowledgedWriteChecker {
-  /// `end`: a read of all keys after everything else.
+  /// `end` is a final read of all keys.
   public static func check(_ operations: [Operation], end: RangeResponse) -> [String] {
     var violations: [String] = []
     let revision = end.header?.revision ?? 0
     var newest: [Bytes: Int64] = [:]
     for operation in operations {
-      guard case .answered(let response, _) = operation.outcome, response.isChange else { continue }
+      guard case .answered(let response, _) = operation.outcome, response.createdRevision else {
+        continue
+      }
       if response.revision > revision {
         violations.append("the store ends at \(revision), without \(operation)")
       }
-      for key in written(operation.request, response) {
+      for key in putKeys(operation.request, response) {
         newest[key] = max(newest[key] ?? 0, response.revision)
       }
     }
@@ -26,12 +28,13 @@ public enum AcknowledgedWriteChecker {
     return violations.sorted()
   }
 
-  /// The keys that an answered request put.
-  private static func written(_ request: Request, _ response: Response) -> [Bytes] {
+  /// Returns the keys that a completed request put.
+  private static func putKeys(_ request: SimulatedRequest, _ response: SimulatedResponse) -> [Bytes]
+  {
     switch (request, response) {
     case (.put(let put), _): return [put.key]
-    case (.transaction(let txn), .transaction(let answer)):
-      return (answer.succeeded ? txn.success : txn.failure).compactMap { inner in
+    case (.transaction(let txn), .transaction(let txnResponse)):
+      return (txnResponse.succeeded ? txn.success : txn.failure).compactMap { inner in
         if case .put(let put) = inner.request { return put.key }
         return nil
       }

@@ -1,58 +1,58 @@
 import Base
 public import EtcdAPI
 
-/// Whether one order of all operations explains every answer and agrees with real time: keys one by
-/// one and transactions over several.
+/// Checks that one order of all operations, both single-key and transactions, explains every
+/// response and is consistent with real time.
 ///
-/// The store numbers its changes, so the order of those that were answered is known: the search is
-/// only for the revisions that nobody was told of, which unanswered writes and ended leases made.
-/// Exponential at worst, hence bounded; a bound that is met counts as a violation.
+/// Revisions give the order of acknowledged writes, so the search covers only unacknowledged
+/// revisions, created by writes without a response or by lease expiry. It is exponential in the
+/// worst case and therefore bounded; reaching the bound counts as a violation.
 public struct LinearizabilityChecker {
   public struct Result: Sendable {
     public var violations: [String] = []
-    /// The events of each revision, as the order that was found has them.
+    /// The events of each revision in the order that was found.
     public var events: [Int64: [Event]] = [:]
-    /// The revisions that the end of a lease made, and whose.
+    /// The lease ID for each revision that a lease expiry created.
     public var leaseEnds: [Int64: Int64] = [:]
-    /// Steps of the search.
+    /// The number of search steps.
     public var steps = 0
   }
 
-  /// Revisions tried in all before the check is given up.
+  /// The total number of revisions to try before giving up.
   public static let stepsMax = 20_000
 
   private let operations: [Operation]
-  private let times: TimeLine
-  /// Answered changes, by the revision that they made.
+  private let times: RevisionTimeline
+  /// The acknowledged write that created each revision.
   private var producers: [Int64: Int] = [:]
-  /// Answers to compare with the state at a revision.
+  /// The operations whose responses must match the state at each revision.
   private var readers: [Int64: [Int]] = [:]
   private var revocations: [Int64: [Int]] = [:]
   private var unknown: [Int] = []
-  /// What anybody saw of a revision: the keys that it wrote, nil for a deletion.
+  /// The observed writes of each revision. A nil value is a deletion.
   private var evidence: [Int64: [(key: Bytes, value: Bytes?)]] = [:]
-  /// The keys that each revision is known to have put, even if nobody saw the value.
+  /// The keys that each revision is known to have put, even if the value was not observed.
   private var putKeys: [Int64: Set<Bytes>] = [:]
   /// For each key and revision that wrote it, the latest revision at which it was still unchanged.
   private var unchangedUntil: [Bytes: [Int64: Int64]] = [:]
   private var last: Int64 = 1
   private var result = Result()
 
-  public static func check(_ history: History) -> Result {
+  public static func check(_ history: ClientHistory) -> Result {
     var checker = LinearizabilityChecker(history)
     checker.checkRealTime()
     if checker.result.violations.isEmpty { checker.search() }
     return checker.result
   }
 
-  private init(_ history: History) {
+  private init(_ history: ClientHistory) {
     operations = history.operations
-    times = TimeLine(history)
+    times = RevisionTimeline(history)
     for (index, operation) in operations.enumerated() {
       switch operation.outcome {
-      case .unknown: if operation.mayChange { unknown.append(index) }
+      case .unknown: if operation.mayCreateRevision { unknown.append(index) }
       case .refused: continue
-      case .answered(let response, _): sort(index, response)
+      case .answered(let response, _): classify(index, response)
       }
     }
     for watch in history.watches {
@@ -62,30 +62,30 @@ public struct LinearizabilityChecker {
     }
   }
 
-  private mutating func sort(_ index: Int, _ response: Response) {
+  private mutating func classify(_ index: Int, _ response: SimulatedResponse) {
     let revision = response.revision
     last = max(last, revision)
     switch (operations[index].request, response) {
     case (.leaseRevoke, _):
       revocations[revision, default: []].append(index)
-    case (.range(let request), .range(let answer)):
+    case (.range(let request), .range(let actual)):
       let read = request.revision > 0 ? request.revision : revision
       readers[read, default: []].append(index)
-      for kv in answer.kvs {
+      for kv in actual.kvs {
         let known = unchangedUntil[kv.key]?[kv.modRevision] ?? 0
         unchangedUntil[kv.key, default: [:]][kv.modRevision] = max(known, read)
-        for made in [kv.createRevision, kv.modRevision] {
-          putKeys[made, default: []].insert(kv.key)
+        for putRevision in [kv.createRevision, kv.modRevision] {
+          putKeys[putRevision, default: []].insert(kv.key)
         }
       }
-      for kv in answer.kvs where !request.keysOnly {
+      for kv in actual.kvs where !request.keysOnly {
         evidence[kv.modRevision, default: []].append((kv.key, kv.value))
         last = max(last, kv.modRevision)
       }
     case (.compact, _), (.leaseGrant, _), (.leaseTimeToLive, _):
       break
     default:
-      guard response.isChange else {
+      guard response.createdRevision else {
         readers[revision, default: []].append(index)
         return
       }
@@ -104,12 +104,13 @@ public struct LinearizabilityChecker {
 
   // MARK: - Real time
 
-  /// What was answered before an operation began is reflected in its answer; a change comes after.
+  /// Checks that each response reflects all revisions acknowledged before its operation started,
+  /// and that a write has a later revision.
   private mutating func checkRealTime() {
     for operation in operations where operation.isLinearizable {
       guard case .answered(let response, _) = operation.outcome else { continue }
-      let floor = times.floor(at: operation.began)
-      if response.revision < floor || (response.isChange && response.revision == floor) {
+      let floor = times.floor(at: operation.startedAt)
+      if response.revision < floor || (response.createdRevision && response.revision == floor) {
         result.violations.append(
           "stale: revision \(floor) was known when this began: \(operation)")
       }
@@ -135,7 +136,7 @@ public struct LinearizabilityChecker {
     var used: Set<Int> = []
     var choices: [Choice] = []
     var deepest: (revision: Int64, reason: String) = (0, "")
-    if let reason = misread(state) {
+    if let reason = readMismatch(state) {
       result.violations.append(reason)
       return
     }
@@ -147,7 +148,7 @@ public struct LinearizabilityChecker {
       }
       let revision = state.revision + 1
       var failure = advance(&state, used: &used, choices: &choices)
-      if failure == nil { failure = misread(state) }
+      if failure == nil { failure = readMismatch(state) }
       guard let failure else { continue }
       if revision >= deepest.revision { deepest = (revision, failure) }
       guard backtrack(&state, &used, &choices) else {
@@ -160,7 +161,7 @@ public struct LinearizabilityChecker {
     }
   }
 
-  /// Makes the next revision by the write that is known for it, or by the first that may have.
+  /// Applies the next revision, using its known write or else the first candidate.
   private mutating func advance(
     _ state: inout ModelStore, used: inout Set<Int>, choices: inout [Choice]
   ) -> String? {
@@ -170,11 +171,11 @@ public struct LinearizabilityChecker {
     guard !candidates.isEmpty else { return "nobody made revision \(revision)" }
     choices.append(
       Choice(revision: revision, state: state, used: used, candidates: candidates.reversed()))
-    return take(&state, &used, &choices)
+    return applyNextCandidate(&state, &used, &choices)
   }
 
   /// Applies the next candidate of the newest choice.
-  private mutating func take(
+  private mutating func applyNextCandidate(
     _ state: inout ModelStore, _ used: inout Set<Int>, _ choices: inout [Choice]
   ) -> String? {
     guard let candidate = choices[choices.count - 1].candidates.popLast() else {
@@ -184,7 +185,8 @@ public struct LinearizabilityChecker {
     return apply(candidate, &state)
   }
 
-  /// Returns to the newest choice with a candidate left and takes that; false where none is.
+  /// Returns to the newest choice with a remaining candidate and applies it. Returns false if there
+  /// is none.
   private mutating func backtrack(
     _ state: inout ModelStore, _ used: inout Set<Int>, _ choices: inout [Choice]
   ) -> Bool {
@@ -196,7 +198,9 @@ public struct LinearizabilityChecker {
       }
       state = choice.state
       used = choice.used
-      if take(&state, &used, &choices) == nil, misread(state) == nil { return true }
+      if applyNextCandidate(&state, &used, &choices) == nil, readMismatch(state) == nil {
+        return true
+      }
     }
     return false
   }
@@ -205,8 +209,8 @@ public struct LinearizabilityChecker {
     for revision: Int64, _ state: ModelStore, _ used: Set<Int>
   ) -> [Candidate] {
     var list: [Candidate] = []
-    // A revocation that was answered with this revision made it, or came behind who did and found
-    // the lease without keys.
+    // A revocation acknowledged at this revision either created it, or came later and found no keys
+    // on the lease.
     for index in revocations[revision] ?? [] {
       guard case .leaseRevoke(let request) = operations[index].request,
         state.leases.contains(request.id)
@@ -216,7 +220,7 @@ public struct LinearizabilityChecker {
     }
     for index in unknown where !used.contains(index) {
       let operation = operations[index]
-      guard times.floor(at: operation.began) < revision else { continue }
+      guard times.floor(at: operation.startedAt) < revision else { continue }
       var trial = state
       let events = trial.apply(operation.request).events
       if trial.revision == revision, isPossible(events, at: revision) {
@@ -265,21 +269,21 @@ public struct LinearizabilityChecker {
       guard agrees(events, at: revision) else {
         return "revision \(revision) was seen to be something else: \(operation)"
       }
-      guard case .answered(let answer, _) = operation.outcome, let response else { return nil }
-      return answer.withoutHeaders == response
+      guard case .answered(let actual, _) = operation.outcome, let response else { return nil }
+      return actual.withoutHeaders == response
         ? nil : "\(operation) should be answered \(response)"
     }
   }
 
-  /// Compares the answers that the state at this revision gave.
-  private func misread(_ state: ModelStore) -> String? {
+  /// Checks the responses at this revision against the state, and describes the first mismatch.
+  private func readMismatch(_ state: ModelStore) -> String? {
     for index in readers[state.revision] ?? [] {
       let operation = operations[index]
       var trial = state
       let (response, events) = trial.apply(operation.request)
       guard events.isEmpty else { return "this should have changed something: \(operation)" }
-      guard case .answered(let answer, _) = operation.outcome, let response else { continue }
-      if answer.withoutHeaders != response {
+      guard case .answered(let actual, _) = operation.outcome, let response else { continue }
+      if actual.withoutHeaders != response {
         return "\(operation) should be answered \(response) at revision \(state.revision)"
       }
     }
@@ -294,8 +298,8 @@ public struct LinearizabilityChecker {
 }
 
 extension Operation {
-  /// Whether it could make a revision.
-  var mayChange: Bool {
+  /// Whether the operation could create a revision.
+  var mayCreateRevision: Bool {
     switch request {
     case .put, .deleteRange, .transaction, .leaseRevoke: true
     case .range, .compact, .leaseGrant, .leaseTimeToLive: false
@@ -303,9 +307,9 @@ extension Operation {
   }
 }
 
-extension Response {
-  /// Whether it answers a request that made a revision.
-  var isChange: Bool {
+extension SimulatedResponse {
+  /// Whether the request created a revision.
+  var createdRevision: Bool {
     switch self {
     case .put: true
     case .deleteRange(let response): response.deleted > 0
@@ -322,11 +326,11 @@ extension Response {
   }
 }
 
-/// The greatest revision that any client knew of, by time.
-struct TimeLine {
+/// The highest revision known to any client over time.
+struct RevisionTimeline {
   private var points: [(at: Instant, revision: Int64)] = []
 
-  init(_ history: History) {
+  init(_ history: ClientHistory) {
     var seen: [(at: Instant, revision: Int64)] = []
     for operation in history.operations {
       guard case .answered(let response, let at) = operation.outcome else { continue }

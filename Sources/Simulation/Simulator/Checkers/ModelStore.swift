@@ -1,44 +1,46 @@
 import Base
 import EtcdAPI
 
-/// The key space as a few lines of Swift: what the real one is compared with.
+/// A minimal reference model of the key space, for comparison with the real store.
 struct ModelStore {
   private(set) var revision: Int64 = 1
   private(set) var keys: [Bytes: KeyValue] = [:]
 
-  /// The response without headers that a write must give, and the events that it makes: the next
-  /// revision's, or none where it changes nothing.
-  mutating func apply(_ request: Request) -> (response: Response?, events: [Event]) {
-    var turn = Turn(keys: keys, main: revision + 1)
-    let response: Response?
+  /// Applies a request. Returns the expected response without headers, and the events of the new
+  /// revision; there are none if nothing changed.
+  mutating func apply(_ request: SimulatedRequest) -> (
+    response: SimulatedResponse?, events: [Event]
+  ) {
+    var pending = Transaction(keys: keys, main: revision + 1)
+    let response: SimulatedResponse?
     switch request {
-    case .put(let put): response = .put(turn.put(put))
-    case .deleteRange(let delete): response = .deleteRange(turn.delete(delete))
-    case .transaction(let txn): response = .transaction(turn.transaction(txn))
+    case .put(let put): response = .put(pending.put(put))
+    case .deleteRange(let delete): response = .deleteRange(pending.delete(delete))
+    case .transaction(let txn): response = .transaction(pending.transaction(txn))
     case .leaseRevoke(let revoke):
-      turn.endLease(revoke.id)
+      pending.endLease(revoke.id)
       response = nil
-    case .range(let range): response = .range(turn.range(range))
+    case .range(let range): response = .range(pending.range(range))
     case .compact, .leaseGrant, .leaseTimeToLive: response = nil
     }
-    finish(turn)
-    return (response, turn.events)
+    finish(pending)
+    return (response, pending.events)
   }
 
-  /// A lease's keys go in one revision.
+  /// Deletes all keys of a lease in one revision.
   mutating func endLease(_ id: Int64) -> [Event] {
-    var turn = Turn(keys: keys, main: revision + 1)
-    turn.endLease(id)
-    finish(turn)
-    return turn.events
+    var pending = Transaction(keys: keys, main: revision + 1)
+    pending.endLease(id)
+    finish(pending)
+    return pending.events
   }
 
-  /// The leases that hold keys, ascending.
+  /// The IDs of the leases that have keys, in ascending order.
   var leases: [Int64] { Set(keys.values.map(\.lease)).subtracting([0]).sorted() }
 
-  private mutating func finish(_ turn: Turn) {
-    guard !turn.events.isEmpty else { return }
-    keys = turn.keys
+  private mutating func finish(_ pending: Transaction) {
+    guard !pending.events.isEmpty else { return }
+    keys = pending.keys
     revision += 1
   }
 
@@ -48,8 +50,8 @@ struct ModelStore {
     return key >= start && key < end
   }
 
-  /// One request under way.
-  private struct Turn {
+  /// The state of one request in progress.
+  private struct Transaction {
     var keys: [Bytes: KeyValue]
     let main: Int64
     var events: [Event] = []
@@ -129,20 +131,20 @@ struct ModelStore {
       case .createRevision(let value): return holds(compare.result, kv?.createRevision ?? 0, value)
       case .modRevision(let value): return holds(compare.result, kv?.modRevision ?? 0, value)
       case .lease(let value): return holds(compare.result, kv?.lease ?? 0, value)
-      // A value of a key that is not there equals nothing (etcd: the compare fails).
+      // As in etcd, a value comparison on a missing key fails.
       case .value(let value): return kv.map { holds(compare.result, $0.value, value) } ?? false
       case nil: preconditionFailure("the workload names what it compares")
       }
     }
 
     private func holds<Value: Comparable>(
-      _ result: Compare.CompareResult, _ found: Value, _ wanted: Value
+      _ result: Compare.CompareResult, _ found: Value, _ expected: Value
     ) -> Bool {
       switch result {
-      case .equal: found == wanted
-      case .greater: found > wanted
-      case .less: found < wanted
-      case .notEqual: found != wanted
+      case .equal: found == expected
+      case .greater: found > expected
+      case .less: found < expected
+      case .notEqual: found != expected
       case .unrecognized: preconditionFailure("the workload compares as etcd does")
       }
     }

@@ -1,9 +1,9 @@
 public import Base
 
-/// Whether members that stand at one revision hold one state: etcd's corruption check, at every
-/// revision at which two of them were asked.
+/// Checks that members have the same state at the same revision, like etcd's corruption check, for
+/// every revision at which two members were sampled.
 public struct StateChecker: Sendable {
-  /// A hash of all that lies between a compaction and a revision.
+  /// A hash of the history between a compaction and a revision.
   public struct Sample: Equatable, Sendable {
     public let member: NodeID
     public let compactRevision: Int64
@@ -24,9 +24,9 @@ public struct StateChecker: Sendable {
   public init() {}
 
   public mutating func add(_ sample: Sample) {
-    let place = [sample.compactRevision, sample.revision]
-    guard let known = first[place] else {
-      first[place] = sample
+    let key = [sample.compactRevision, sample.revision]
+    guard let known = first[key] else {
+      first[key] = sample
       return
     }
     if known.hash != sample.hash { violations.append("two states: \(known) and \(sample)") }

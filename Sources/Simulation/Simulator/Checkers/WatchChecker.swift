@@ -6,8 +6,8 @@ public import EtcdAPI
 /// (atomic), across connections without a gap (resumable), and all events up to the revision of a
 /// progress notification before it (bookmarkable).
 public enum WatchChecker {
-  /// `events`: what happened at each revision. `last`: the revision that every watcher had time to
-  /// reach.
+  /// `events` has the events of each revision. `last` is the revision that every watcher had time
+  /// to reach.
   public static func check(
     _ watches: [WatchRecord], events: [Int64: [Event]], last: Int64
   ) -> [String] {
@@ -20,7 +20,7 @@ public enum WatchChecker {
     }
   }
 
-  /// A run that a compaction ended may lack its last events; nothing in between.
+  /// A run that ended with a compaction may lack its last events, but must have no gaps.
   private static func problem(
     in run: WatchRecord.Run, of request: WatchCreateRequest, events: [Int64: [Event]],
     last: Int64?
@@ -44,13 +44,14 @@ public enum WatchChecker {
       }
       reached = end
     }
-    let wanted = expected(from: run.start, through: last ?? reached, request, events)
+    let expectedEvents = expected(from: run.start, through: last ?? reached, request, events)
     let found = seen.map { normalized($0, request) }
-    guard found != wanted else { return nil }
-    let place = zip(found, wanted).prefix { $0 == $1 }.count
-    let got = place < found.count ? "\(found[place])" : "nothing"
-    let due = place < wanted.count ? "\(wanted[place])" : "nothing"
-    return "event \(place) is \(got), should be \(due)"
+    guard found != expectedEvents else { return nil }
+    let mismatchIndex = zip(found, expectedEvents).prefix { $0 == $1 }.count
+    let actualText = mismatchIndex < found.count ? "\(found[mismatchIndex])" : "nothing"
+    let expectedText =
+      mismatchIndex < expectedEvents.count ? "\(expectedEvents[mismatchIndex])" : "nothing"
+    return "event \(mismatchIndex) is \(actualText), should be \(expectedText)"
   }
 
   private static func expected(
@@ -58,19 +59,19 @@ public enum WatchChecker {
     _ events: [Int64: [Event]]
   ) -> [Event] {
     guard start <= last else { return [] }
-    var wanted: [Event] = []
+    var expectedEvents: [Event] = []
     for revision in start...last {
       for event in events[revision] ?? [] {
         guard let key = event.kv?.key,
           ModelStore.isKey(key, within: request.key, request.rangeEnd)
         else { continue }
-        wanted.append(normalized(event, request))
+        expectedEvents.append(normalized(event, request))
       }
     }
-    return wanted
+    return expectedEvents
   }
 
-  /// The previous value counts only where the watcher asked for it, and it may be compacted away.
+  /// Removes the previous value, which is present only on request and may have been compacted.
   private static func normalized(_ event: Event, _ request: WatchCreateRequest) -> Event {
     var event = event
     event.prevKv = nil

@@ -3,17 +3,18 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// What stands at the end, in words that hold no random names, so that two can be compared.
+/// Describes the end state as lines of text without random names, so that two states can be
+/// compared.
 ///
-/// The expected one is derived from the user's script alone. It is compared with the store's in the
-/// undisturbed run and in every disturbed one: both then end in the same state, and a mistake that
-/// both make is found, which comparing them with each other would hide. Numbers that a history may
-/// leave differently (empty ReplicaSets of versions that came and went, restarts, revisions) are no
-/// part of it.
+/// The expected state is derived only from the user's script, and is compared with the store in
+/// runs with and without faults. Comparing those runs with each other would hide a bug that affects
+/// both. Values that depend on the history (empty ReplicaSets of old versions, restarts, revisions)
+/// are excluded.
 enum EndState {
   static func expected(_ script: UserScript, nodes: [String]) -> [String] {
-    let made = script.scope.hasNamespaces ? ["kube-node-lease", "kube-public", "kube-system"] : []
-    var lines = (["default"] + made + script.namespaces).map { "Namespace \($0)" }
+    let systemNamespaces =
+      script.scope.hasNamespaces ? ["kube-node-lease", "kube-public", "kube-system"] : []
+    var lines = (["default"] + systemNamespaces + script.namespaces).map { "Namespace \($0)" }
     for workload in script.workloads {
       let name = "\(workload.namespace)/\(workload.name)"
       lines.append("\(workload.kind.name) \(name) replicas=\(workload.replicas) is settled")
@@ -26,23 +27,23 @@ enum EndState {
         lines.append("container of \(name)")
       }
     }
-    for identity in script.identities {
+    for identity in script.namedPods {
       lines.append("Pod default/\(identity) image=db:v1 Running ready")
       lines.append("container of default/\(identity)")
     }
     let pods = script.workloads.filter { $0.namespace == "default" }.map(\.replicas).reduce(0, +)
     for quota in script.scope.quotas {
-      lines.append("ResourceQuota default/\(quota) pods=\(pods + script.identities.count)")
+      lines.append("ResourceQuota default/\(quota) pods=\(pods + script.namedPods.count)")
     }
     lines += nodes.map { "Node \($0) ready" }
     return lines.sorted()
   }
 
-  /// `running`: the uids of the pods whose containers run.
+  /// `running` has the UIDs of the pods with running containers.
   static func found(in view: ClusterView, running: [String]) -> [String] {
     var lines: [String] = []
     for namespace in view.objects(.namespace) {
-      lines.append("Namespace \(namespace.meta.name)" + ending(namespace))
+      lines.append("Namespace \(namespace.meta.name)" + deletionSuffix(namespace))
     }
     for deployment in view.objects(.deployment) {
       let names = ["replicas", "updatedReplicas", "readyReplicas", "availableReplicas"]
@@ -53,17 +54,18 @@ enum EndState {
     }
     for quota in view.objects(.resourceQuota) {
       let used = quota.json["status"]?["used"]?["pods"]?.string ?? "?"
-      lines.append("ResourceQuota \(name(quota)) pods=\(used)" + ending(quota))
+      lines.append("ResourceQuota \(name(quota)) pods=\(used)" + deletionSuffix(quota))
     }
     for pod in view.objects(.pod) { lines.append(line(ofPod: pod, view)) }
     for node in view.objects(.node) {
       let taints = node.json["spec"]?["taints"]?.array ?? []
       lines.append(
         "Node \(node.meta.name)" + (node.node?.isReady == true ? " ready" : " not ready")
-          + taints.compactMap { $0["key"]?.string }.map { " \($0)" }.joined() + ending(node))
+          + taints.compactMap { $0["key"]?.string }.map { " \($0)" }.joined() + deletionSuffix(node)
+      )
     }
     for pod in running.compactMap(view.object(uid:)) {
-      lines.append("container of \(whose(pod, view).replacing(bytes: "of ", with: ""))")
+      lines.append("container of \(ownerDescription(pod, view).replacing(bytes: "of ", with: ""))")
     }
     return lines.sorted()
   }
@@ -76,7 +78,7 @@ enum EndState {
       status?["observedGeneration"]?.int64 == root.meta.generation
       && counts.allSatisfy { $0 == replicas }
     return "\(root.objectKey?.kind.name ?? "?") \(name(root)) replicas=\(replicas)"
-      + (isSettled ? " is settled" : " with \(counts)") + ending(root)
+      + (isSettled ? " is settled" : " with \(counts)") + deletionSuffix(root)
   }
 
   private static func line(ofSet set: StoredObject, _ view: ClusterView) -> String? {
@@ -86,23 +88,23 @@ enum EndState {
       return line(ofRoot: set, counting: names)
     }
     guard let owner = set.meta.controller.flatMap({ view.object(uid: $0.uid) }) else {
-      return "ReplicaSet without owner replicas=\(replicas)" + ending(set)
+      return "ReplicaSet without owner replicas=\(replicas)" + deletionSuffix(set)
     }
-    let held = set.json["status"]?["replicas"]?.int64 ?? 0
-    guard replicas != 0 || held != 0 || set.meta.isBeingDeleted else { return nil }
+    let statusReplicas = set.json["status"]?["replicas"]?.int64 ?? 0
+    guard replicas != 0 || statusReplicas != 0 || set.meta.isBeingDeleted else { return nil }
     let image = Self.image(set.json["spec"]?["template"]?["spec"])
     return "ReplicaSet of \(name(owner)) image=\(image) replicas=\(replicas)"
-      + (held == replicas ? "" : " but \(held)") + ending(set)
+      + (statusReplicas == replicas ? "" : " but \(statusReplicas)") + deletionSuffix(set)
   }
 
   private static func line(ofPod pod: StoredObject, _ view: ClusterView) -> String {
-    let whose = whose(pod, view)
-    return "Pod \(whose) image=\(image(pod.json["spec"])) \(pod.pod?.phase.rawValue ?? "?")"
-      + (pod.pod?.isReady == true ? " ready" : "") + ending(pod)
+    let owner = ownerDescription(pod, view)
+    return "Pod \(owner) image=\(image(pod.json["spec"])) \(pod.pod?.phase.rawValue ?? "?")"
+      + (pod.pod?.isReady == true ? " ready" : "") + deletionSuffix(pod)
   }
 
-  /// Lists what nodes keep or run although no pod asks for it. No story may end with any.
-  static func leftovers(on nodes: [SimulatedNode], in view: ClusterView) -> [String] {
+  /// Lists the node records and containers that belong to no pod. No scenario may end with any.
+  static func orphanedResources(on nodes: [SimulatedNode], in view: ClusterView) -> [String] {
     var lines: [String] = []
     for entry in view.objects(in: .nodes) {
       switch entry.key {
@@ -129,8 +131,8 @@ enum EndState {
     return lines
   }
 
-  /// `of default/web` for a Deployment's pod, else its own name.
-  private static func whose(_ pod: StoredObject, _ view: ClusterView) -> String {
+  /// Returns `of default/web` for a Deployment's pod, or the name of a standalone pod.
+  private static func ownerDescription(_ pod: StoredObject, _ view: ClusterView) -> String {
     guard let controller = pod.meta.controller else { return name(pod) }
     guard let set = view.object(uid: controller.uid) else { return "without owner" }
     guard set.meta.controller != nil else { return "of \(name(set))" }
@@ -149,17 +151,17 @@ enum EndState {
     podSpec?["containers"]?[0]?["image"]?.string ?? "?"
   }
 
-  private static func ending(_ object: StoredObject) -> String {
+  private static func deletionSuffix(_ object: StoredObject) -> String {
     object.meta.isBeingDeleted ? " on its way out" : ""
   }
 
-  /// What one has and the other lacks, in words; empty where they agree.
+  /// Describes the missing and surplus lines. Empty if the states are equal.
   static func differences(expected: [String], found: [String]) -> [String] {
     var surplus = found
     var missing: [String] = []
     for line in expected {
-      if let place = surplus.firstIndex(of: line) {
-        surplus.remove(at: place)
+      if let position = surplus.firstIndex(of: line) {
+        surplus.remove(at: position)
       } else {
         missing.append(line)
       }

@@ -3,19 +3,20 @@ import EtcdAPI
 import StoreClientCore
 
 extension SimulatedClient {
-  /// For a component, which speaks with the store by effects and events.
+  /// Creates a client for a component, which talks to the store through effects and events.
   ///
-  /// `host`: asks only this member, and no stream falls behind; nil: whichever serves.
+  /// With `host`, it uses only that member and no stream lags. With nil, it uses any available
+  /// member.
   convenience init(
-    world: World, host: Int? = nil, random: PRNG, deliver: @escaping (StoreEvent) -> Void
+    world: SimulationWorld, host: Int? = nil, random: PRNG, deliver: @escaping (StoreEvent) -> Void
   ) {
     var random = random
     let hosts = host.map { [$0] } ?? Array(world.hosts.indices)
-    let setting = Setting(
+    let setting = Options(
       hosts: hosts, first: random.below(hosts.count),
-      requestTimeout: .milliseconds(4_000 + random.below(3_000)), fallsBehind: host == nil)
+      requestTimeout: .milliseconds(4_000 + random.below(3_000)), streamsLag: host == nil)
     self.init(world: world, setting, random: random) { deliver(StoreEvent($0)) }
   }
 
-  func perform(_ effect: StoreEffect) { take(ClientCore.Event(effect)) }
+  func perform(_ effect: StoreEffect) { handle(ClientCore.Event(effect)) }
 }

@@ -3,28 +3,30 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// One thing that the simulated user does. It is decided anew at each turn until it is done, also
-/// after a write whose answer was lost, so it must say "three replicas" and never "one more".
+/// An action of the simulated user. It is evaluated again in each iteration until it is done, even
+/// after a write whose response was lost, so it must be idempotent: "three replicas", never "one
+/// more".
 struct UserAction {
-  /// Names it in reports.
+  /// The name used in reports.
   let name: String
-  let decide: (inout Turn) -> Decision
-  /// The end is the same without it: it is given up after some turns, or after a lost answer.
+  let decide: (inout Context) -> Decision
+  /// Whether the end state is the same without this action. It is abandoned after several attempts
+  /// or a lost response.
   var isOptional = false
-  /// A write does not finish it; only `done` does.
+  /// Whether the action continues after a write, until it returns `done`.
   var isRepeated = false
-  /// Once the action is done, the user does this at every turn, before anything else.
-  var habit: Habit?
+  /// Runs first in every iteration after this action is done.
+  var recurringAction: RecurringAction?
 
-  typealias Habit = (inout Turn) -> Step?
+  typealias RecurringAction = (inout Context) -> Step?
 
-  /// All that the user knows when it decides.
-  struct Turn {
+  /// The information available to the user for a decision.
+  struct Context {
     let cluster: ControlCluster
     var random: PRNG
-    /// Counts the turns of the present action, from 1.
-    let number: Int
-    /// The time since the action before was done.
+    /// The number of the current attempt, starting at 1.
+    let attempt: Int
+    /// The time since the previous action was done.
     let waited: Duration
 
     var view: ClusterView { cluster.view }
@@ -36,7 +38,7 @@ struct UserAction {
     case write(Step)
   }
 
-  init(_ name: String, isOptional: Bool = false, decide: @escaping (inout Turn) -> Decision) {
+  init(_ name: String, isOptional: Bool = false, decide: @escaping (inout Context) -> Decision) {
     self.name = name
     self.isOptional = isOptional
     self.decide = decide
@@ -44,8 +46,8 @@ struct UserAction {
 }
 
 extension UserAction {
-  /// Creates an object from `members`, such as its `spec`, once an earlier one of its name is gone.
-  /// The key gives the kind, the namespace and the name.
+  /// Creates an object from `members`, such as its `spec`, after any earlier object with its name
+  /// is deleted. The key provides the kind, namespace and name.
   static func create(_ key: ObjectKey, _ members: JSONValue = [:]) -> UserAction {
     var object = members.object ?? JSONObject()
     object["apiVersion"] = .string(key.kind.apiVersion)
@@ -54,20 +56,20 @@ extension UserAction {
       $0["name"] = .string(key.name)
       if key.kind.isNamespaced { $0["namespace"] = .string(key.namespace) }
     }
-    return UserAction("create \(key.kind.name) \(key.name)") { turn in
-      let namespace = turn.view[ObjectKey(.namespace, name: key.namespace)]
+    return UserAction("create \(key.kind.name) \(key.name)") { context in
+      let namespace = context.view[ObjectKey(.namespace, name: key.namespace)]
       guard !key.kind.isNamespaced || namespace?.meta.isBeingDeleted == false else { return .wait }
-      if let old = turn.view[key] { return old.meta.isBeingDeleted ? .wait : .done }
+      if let old = context.view[key] { return old.meta.isBeingDeleted ? .wait : .done }
       return .write(Step([.create(key.kind, object)]))
     }
   }
 
-  /// Changes one member of an object, once the object is there.
+  /// Changes one top-level field of an object, once the object exists.
   static func edit(
     _ key: ObjectKey, _ member: String = "spec", change: @escaping (inout JSONObject) -> Void
   ) -> UserAction {
-    UserAction("edit \(key.kind.name) \(key.name)") { turn in
-      guard let old = turn.view[key] else { return .wait }
+    UserAction("edit \(key.kind.name) \(key.name)") { context in
+      guard let old = context.view[key] else { return .wait }
       var object = old.json
       object.edit(member, change)
       return .write(Step([.update(from: old, to: object)]))
@@ -75,41 +77,41 @@ extension UserAction {
   }
 
   static func delete(_ key: ObjectKey, _ options: DeleteOptions = DeleteOptions()) -> UserAction {
-    UserAction("delete \(key.kind.name) \(key.name)") { turn in
-      guard let old = turn.view[key], !old.meta.isBeingDeleted else { return .done }
+    UserAction("delete \(key.kind.name) \(key.name)") { context in
+      guard let old = context.view[key], !old.meta.isBeingDeleted else { return .done }
       return .write(Step([.delete(old, options)]))
     }
   }
 
-  /// Deletes one of the pods that match, should there be any soon.
+  /// Deletes a random matching pod, if one appears soon.
   static func deleteAnyPod(
     graceSeconds: Int64? = nil, where matches: @escaping (StoredObject) -> Bool = { _ in true }
   ) -> UserAction {
-    UserAction("delete a pod", isOptional: true) { turn in
-      guard let pod = turn.anyPod(where: matches) else { return .wait }
-      return .write(Step([.delete(pod, DeleteOptions(graceSeconds: graceSeconds))]))
+    UserAction("delete a pod", isOptional: true) { context in
+      guard let pod = context.anyPod(where: matches) else { return .wait }
+      return .write(Step([.delete(pod, DeleteOptions(gracePeriodSeconds: graceSeconds))]))
     }
   }
 
-  /// Waits for a state that lasts: the user looks only every second or so.
+  /// Waits for a condition. It must be lasting, because the user checks only about once per second.
   static func wait(until name: String, _ holds: @escaping (ClusterView) -> Bool) -> UserAction {
     UserAction("wait until \(name)") { holds($0.view) ? .done : .wait }
   }
 
-  static func rest(for duration: Duration) -> UserAction {
+  static func sleep(for duration: Duration) -> UserAction {
     UserAction("rest") { $0.waited >= duration ? .done : .wait }
   }
 
-  /// Takes up a habit for the rest of the run.
-  static func fromNowOn(_ habit: @escaping Habit) -> UserAction {
+  /// Starts a recurring action for the rest of the run.
+  static func recurring(_ recurringAction: @escaping RecurringAction) -> UserAction {
     var action = UserAction("take up a habit") { _ in .done }
-    action.habit = habit
+    action.recurringAction = recurringAction
     return action
   }
 }
 
-extension UserAction.Turn {
-  /// Draws one of the pods that match and are not being deleted.
+extension UserAction.Context {
+  /// Returns a random matching pod that is not being deleted.
   mutating func anyPod(where matches: (StoredObject) -> Bool) -> StoredObject? {
     let pods = view.objects(.pod).filter { !$0.meta.isBeingDeleted && matches($0) }
     return pods.isEmpty ? nil : pods[random.below(pods.count)]

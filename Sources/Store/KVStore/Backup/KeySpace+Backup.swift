@@ -2,20 +2,20 @@ import Base
 import EtcdAPI
 import Protobuf
 
-/// Why a file is no backup that can be restored.
+/// The reason why a file cannot be restored as a backup.
 public enum BackupError: Error, Hashable, Sendable {
   case file(BoltError)
-  /// It is a bbolt file, but of another program than etcd.
+  /// The file is a bbolt database, but not an etcd one.
   case noKeys
   /// An entry of this bucket is malformed or out of order.
   case damaged(bucket: String)
-  /// A key hangs on a lease that the backup does not have.
+  /// A key is attached to a lease that is missing from the backup.
   case leaseMissing(Int64)
 }
 
 extension BoltReader {
-  /// Whether Keelson wrote this backup. One of etcd says nothing about certificate roles.
-  public var hasCertificateRoles: Bool { bucketNames.contains(BackupSchema.own) }
+  /// Whether Keelson wrote this backup. An etcd backup has no certificate roles.
+  public var hasCertificateRoles: Bool { bucketNames.contains(BackupSchema.keelson) }
 
   /// Returns the checksum that `etcdutl snapshot status` prints: of every name, key and value.
   public func statusHash() throws(BackupError) -> UInt32 {
@@ -30,7 +30,8 @@ extension BoltReader {
     return checksum.value
   }
 
-  /// Whatever `body` throws but a `BackupError` means that the bucket is damaged.
+  /// Calls `body` for each entry. Any error other than a `BackupError` is reported as a damaged
+  /// bucket.
   fileprivate func visit(_ bucket: Bytes, _ body: (BoltEntry) throws -> Void) throws(BackupError) {
     do {
       var cursor = try entries(of: bucket)
@@ -56,7 +57,7 @@ extension AuthStore {
         revision = min(max(entry.value.array.reduce(0) { $0 << 8 | UInt64($1) }, 1), 1 << 61)
       }
     }
-    // The backup does not say when a password was set, so no older token may count.
+    // The backup does not record when a password was set, so all older tokens must be invalid.
     let restored = revision
     try backup.visit(BackupSchema.users) { try insert(user: $0.value, passwordRevision: restored) }
     try backup.visit(BackupSchema.userRoles) { try insert(role: $0.value) }
@@ -72,40 +73,43 @@ extension KeySpace {
     var user = Bytes()
   }
 
-  /// Reads the state out of a backup of etcd or Keelson: keys with their history, users, roles,
-  /// and leases, which get their full TTL again. Alarms are not restored.
+  /// Restores the state from an etcd or Keelson backup: keys with their history, users, roles, and
+  /// leases, whose TTLs restart. Alarms are not restored.
   public static func restored(
     from backup: BoltReader, configuration: KeySpaceConfiguration = KeySpaceConfiguration()
   ) throws(BackupError) -> KeySpace {
     guard backup.bucketNames.contains(BackupSchema.keys) else { throw .noKeys }
     var space = KeySpace(configuration: configuration)
     var writers = Deque<Writer>()
-    try backup.visit(BackupSchema.own) { try space.restore(own: $0, into: &writers) }
+    try backup.visit(BackupSchema.keelson) { try space.restore(keelsonEntry: $0, into: &writers) }
     try backup.visit(BackupSchema.leases) { try space.restore(lease: $0) }
     space.auth = try AuthStore(from: backup)
     var last = (main: Int64(1), sub: Int.max)
     try backup.visit(BackupSchema.keys) { entry in
-      guard let place = BackupSchema.revision(entry.key), last < (place.main, place.sub) else {
+      guard let position = BackupSchema.revision(entry.key), last < (position.main, position.sub)
+      else {
         throw BackupError.damaged(bucket: BackupSchema.keys.text)
       }
-      last = (place.main, place.sub)
+      last = (position.main, position.sub)
       // `etcdutl snapshot restore --bump-revision` leaves a revision without a key.
       if entry.value.isEmpty { return }
-      while let first = writers.first, first.revision < place.main { _ = writers.popFirst() }
-      let writer = writers.first.flatMap { $0.revision == place.main ? $0 : nil } ?? Writer()
-      try space.restore(KeyValue(decoding: entry.value), at: place, by: writer)
+      while let first = writers.first, first.revision < position.main { _ = writers.popFirst() }
+      let writer = writers.first.flatMap { $0.revision == position.main ? $0 : nil } ?? Writer()
+      try space.restore(KeyValue(decoding: entry.value), at: position, by: writer)
     }
     try backup.visit(BackupSchema.meta) { entry in
       guard BackupSchema.compactions.contains(entry.key) else { return }
       space.compacted = max(space.compacted, BackupSchema.revision(entry.value)?.main ?? -1)
     }
-    // A compaction may have taken the last revisions, if they were deletions.
+    // A compaction may have removed the last revisions, if they were deletions.
     space.revision = max(last.main, space.compacted)
     try space.attachRestoredLeases()
     return space
   }
 
-  private mutating func restore(own entry: BoltEntry, into writers: inout Deque<Writer>) throws {
+  private mutating func restore(keelsonEntry entry: BoltEntry, into writers: inout Deque<Writer>)
+    throws
+  {
     var reader = FormatReader(entry.value)
     if entry.key == BackupSchema.roles {
       let revision = try reader.readVarint()
@@ -134,31 +138,31 @@ extension KeySpace {
   }
 
   private mutating func restore(
-    _ pair: KeyValue, at place: (main: Int64, sub: Int, isTombstone: Bool), by writer: Writer
+    _ pair: KeyValue, at position: (main: Int64, sub: Int, isTombstone: Bool), by writer: Writer
   ) throws(BackupError) {
-    let counts = 1...place.main
+    let validRange = 1...position.main
     let isPut =
-      pair.modRevision == place.main && counts.contains(pair.createRevision)
-      && counts.contains(pair.version)
-    guard (1...LogRecord.keyBytesMax).contains(pair.key.count), isPut || place.isTombstone else {
+      pair.modRevision == position.main && validRange.contains(pair.createRevision)
+      && validRange.contains(pair.version)
+    guard (1...LogRecord.keyBytesMax).contains(pair.key.count), isPut || position.isTombstone else {
       throw .damaged(bucket: BackupSchema.keys.text)
     }
-    append(pair, at: place, wall: writer.wall, user: writer.user)
+    append(pair, at: position, wall: writer.wall, user: writer.user)
   }
 
-  /// Appends a change that another store has made, with the numbers that it has there.
+  /// Appends a change from another store, preserving its revision and version.
   mutating func append(
-    _ pair: KeyValue, at place: (main: Int64, sub: Int, isTombstone: Bool), wall: WallTime,
+    _ pair: KeyValue, at position: (main: Int64, sub: Int, isTombstone: Bool), wall: WallTime,
     user: Bytes
   ) {
-    let mark = place.isTombstone ? KeyTree.uncounted : 0
-    let replaced = tree.set(pair.key, to: log.nextOrdinal | mark)
+    let tombstoneFlag = position.isTombstone ? KeyTree.uncounted : 0
+    let replaced = tree.set(pair.key, to: log.nextOrdinal | tombstoneFlag)
     let put = LogChange.Put(
       value: pair.value, createRevision: pair.createRevision, version: pair.version,
       lease: pair.lease)
     let change = LogChange(
-      main: place.main, sub: place.sub, key: pair.key,
-      previous: (replaced ?? 0) & ~KeyTree.uncounted, put: place.isTombstone ? nil : put)
+      main: position.main, sub: position.sub, key: pair.key,
+      previous: (replaced ?? 0) & ~KeyTree.uncounted, put: position.isTombstone ? nil : put)
     _ = log.append(change, wall: wall, user: user)
   }
 
@@ -166,20 +170,23 @@ extension KeySpace {
     if let missing = attachLeases() { throw .leaseMissing(missing.knownFields.lease) }
   }
 
-  /// Puts other certificate roles in force in a state that no member serves yet.
+  /// Replaces the certificate roles of a state that no member serves yet.
   public mutating func setCertificateRoles(_ roles: CertificateRoles?) {
     certificateRoles = roles
     certificateRolesRevision = roles == nil ? 0 : certificateRolesRevision + 1
   }
 
-  /// Makes this the first state of a cluster of other members, after a restore or the loss of a
-  /// majority.
+  /// Makes this the initial state of a cluster with new members, after a restore or a loss of
+  /// quorum.
   ///
-  /// Clients may have seen revisions that the state lacks. So it skips as many as it is told, and
-  /// marks all before them compacted: every watch then ends, and its client lists anew.
-  public mutating func beginAnew(with roster: MemberList, skippingRevisions skipped: Int64) {
+  /// Clients may have seen revisions that this state lacks. It therefore skips the given number of
+  /// revisions and marks all earlier ones as compacted, so that every watch ends and its client
+  /// relists.
+  public mutating func startNewCluster(
+    with memberList: MemberList, skippingRevisions skipped: Int64
+  ) {
     precondition((0...1 << 60).contains(skipped), "revisions have room to count on")
-    adopt(roster)
+    adopt(memberList)
     guard skipped > 0 else { return }
     revision += skipped
     compacted = revision

@@ -1,15 +1,15 @@
 public import Base
 
-/// Writes a bbolt file from its first byte to its last, as a `BoltPlan` foresees it:
+/// Writes a bbolt file sequentially, following a `BoltPlan`:
 ///
 ///     meta, meta, free list | the leaves of all buckets | their branches, the root bucket
-///       begin               | add, add, ...             | finish
+///       start               | add, add, ...             | finish
 public struct BoltWriter: Sendable {
   private let leaves: [BoltPlan.Leaf]
   private var leavesWritten = 0
-  private var gathered: [BoltEntry] = []
+  private var pendingEntries: [BoltEntry] = []
   private var nextLeafPage = Self.firstLeafPage
-  /// The pages behind the leaves, and the number of the one that would follow them.
+  /// The pages after the leaves, and the total number of pages.
   private var tail = ByteBuffer()
   private var pageCount = Self.firstLeafPage
   private var rootPage: UInt64 = 0
@@ -18,7 +18,7 @@ public struct BoltWriter: Sendable {
 
   private static let freeListPage: UInt64 = 2
   private static let firstLeafPage: UInt64 = 3
-  /// So many of etcd's keys fit into one page of a branch.
+  /// The number of etcd keys that fit into one branch page.
   private static let childrenMax = 112
 
   public init(_ plan: BoltPlan) {
@@ -41,7 +41,7 @@ public struct BoltWriter: Sendable {
   /// The length of the whole file in bytes.
   public var size: UInt64 { pageCount * UInt64(BoltPage.bytes) }
 
-  public func begin(into buffer: inout ByteBuffer) {
+  public func start(into buffer: inout ByteBuffer) {
     for page: UInt64 in [0, 1] {
       var meta = ByteBuffer()
       for number in [BoltPage.magic, BoltPage.version, UInt32(BoltPage.bytes), 0] {
@@ -56,15 +56,16 @@ public struct BoltWriter: Sendable {
     _ = Self.writePage(Self.freeListPage, .freeList, count: 0, body: Bytes(), into: &buffer)
   }
 
-  /// Takes the plan's entries once more, in their order. Bytes come with a leaf's last entry.
+  /// Adds the next entry, in the same order as in the plan. A leaf is written when its last entry
+  /// is added.
   public mutating func add(_ entry: BoltEntry, into buffer: inout ByteBuffer) {
-    gathered.append(entry)
-    guard gathered.count == leaves[leavesWritten].count else { return }
-    let span = Self.writeLeaf(gathered, flags: 0, at: nextLeafPage, into: &buffer)
+    pendingEntries.append(entry)
+    guard pendingEntries.count == leaves[leavesWritten].count else { return }
+    let span = Self.writeLeaf(pendingEntries, flags: 0, at: nextLeafPage, into: &buffer)
     precondition(span == BoltPage.span(of: leaves[leavesWritten].bytes), "a leaf is as planned")
     nextLeafPage += span
     leavesWritten += 1
-    gathered.removeAll(keepingCapacity: true)
+    pendingEntries.removeAll(keepingCapacity: true)
   }
 
   public mutating func finish(into buffer: inout ByteBuffer) {
@@ -76,15 +77,15 @@ public struct BoltWriter: Sendable {
   private mutating func addBucket(over leaves: [Child]) -> Bytes {
     var level = leaves
     while level.count > 1 {
-      // Children are shared out evenly, since bbolt cannot delete below a branch with only one.
+      // Distribute children evenly, since bbolt cannot delete below a branch with only one child.
       let branches = (level.count + Self.childrenMax - 1) / Self.childrenMax
-      var above: [Child] = []
+      var parents: [Child] = []
       for branch in 0..<branches {
         let share = level[branch * level.count / branches..<(branch + 1) * level.count / branches]
-        above.append((share[share.startIndex].firstKey, pageCount))
+        parents.append((share[share.startIndex].firstKey, pageCount))
         pageCount += Self.writeBranch(Array(share), at: pageCount, into: &tail)
       }
-      level = above
+      level = parents
     }
     var value = ByteBuffer()
     value.write(littleEndian: level.first?.page ?? 0)
@@ -99,14 +100,14 @@ public struct BoltWriter: Sendable {
     _ entries: [BoltEntry], flags: UInt32, at page: UInt64, into buffer: inout ByteBuffer
   ) -> UInt64 {
     var body = ByteBuffer()
-    var place = entries.count * BoltPage.elementBytes
+    var dataOffset = entries.count * BoltPage.elementBytes
     for entry in entries {
-      let distance = place - body.count
+      let distance = dataOffset - body.count
       body.write(littleEndian: flags)
       body.write(littleEndian: UInt32(distance))
       body.write(littleEndian: UInt32(entry.key.count))
       body.write(littleEndian: UInt32(entry.value.count))
-      place += entry.key.count + entry.value.count
+      dataOffset += entry.key.count + entry.value.count
     }
     for entry in entries {
       body.write(entry.key)
@@ -119,12 +120,12 @@ public struct BoltWriter: Sendable {
     _ children: [Child], at page: UInt64, into buffer: inout ByteBuffer
   ) -> UInt64 {
     var body = ByteBuffer()
-    var place = children.count * BoltPage.elementBytes
+    var dataOffset = children.count * BoltPage.elementBytes
     for child in children {
-      body.write(littleEndian: UInt32(place - body.count))
+      body.write(littleEndian: UInt32(dataOffset - body.count))
       body.write(littleEndian: UInt32(child.firstKey.count))
       body.write(littleEndian: child.page)
-      place += child.firstKey.count
+      dataOffset += child.firstKey.count
     }
     for child in children { body.write(child.firstKey) }
     return writePage(page, .branch, count: children.count, body: body.take(), into: &buffer)

@@ -2,34 +2,36 @@ public import Base
 import EtcdAPI
 import Protobuf
 
-/// The whole state at one point of the log: sealed segments by name, and everything else.
+/// The complete state at one log position: references to the sealed segments, and a manifest with
+/// everything else.
 ///
-/// Sealed segments never change, so each is written once and shared by all checkpoints that name
-/// it; a peer is sent the manifest and the segments that it lacks.
+/// Sealed segments are immutable, so each is written once and shared by all checkpoints that
+/// reference it. A peer is sent the manifest and the segments that it lacks.
 public struct Checkpoint: Hashable, Sendable {
-  /// In the order of the log.
+  /// The sealed segments, in log order.
   public let segments: [SegmentID]
   public let manifest: Bytes
 }
 
-/// The manifest's format, version 1. Integers are varints unless a width is named, widths are
-/// little-endian, runs of bytes stand behind their length.
+/// The checkpoint manifest. In its format, integers are varints unless a width is given,
+/// fixed-width integers are little-endian, and byte strings are length-prefixed.
 ///
-/// magic `KMAN` (4 bytes), version (1 byte), revision, compacted revision + 1, cluster
+/// Version 1: magic `KMAN` (4 bytes), version (1 byte), revision, compacted revision + 1, cluster
 /// milliseconds, wall milliseconds (8 bytes), next ordinal, revision of the certificate roles and
 /// their document, alarms (member, type), leases by id (id in 8 bytes, granted seconds, expiry),
 /// member attributes (member, record), sealed segments (first revision, length, checksum in 4
-/// bytes), the tail segment, CRC32C of all before (4 bytes). Lists stand behind their count.
+/// bytes), the tail segment, CRC32C of all preceding bytes (4 bytes). Lists are prefixed with their
+/// count.
 ///
-/// Version 2 has the roster behind the tail segment. It is written only where there is one, so a
-/// cluster whose members were never changed stays readable for the first release.
+/// Version 2 adds the member list after the tail segment. It is written only if there is a member
+/// list, so the first release can read a cluster whose membership never changed.
 ///
-/// Version 3 is written only where a segment has holes. Behind the tail segment it has a byte that
-/// says whether the roster follows, and then for each sealed segment a list of its holes, each as
-/// its distance in bytes from the one before.
+/// Version 3 is written only if a segment has holes. After the tail segment, one byte indicates
+/// whether the member list follows. Then each sealed segment has a list of its holes, each encoded
+/// as its distance in bytes from the previous one.
 ///
-/// Version 4 is version 3 followed by the `AuthStore`. It is written only once that was changed.
-struct Manifest {
+/// Version 4 is version 3 followed by the `AuthStore`. It is written only after that has changed.
+struct KeySpaceManifest {
   static let magic: UInt32 = 0x4E41_4D4B  // "KMAN"
 
   var revision: Int64 = 1
@@ -43,9 +45,9 @@ struct Manifest {
   var alarms: [AlarmMember] = []
   var leases: [LeaseRecord] = []
   var attributes: [KeySpace.MemberAttributes] = []
-  var roster: MemberList?
+  var memberList: MemberList?
   var segments: [SegmentID] = []
-  /// For each of the segments, this lists where its holes start.
+  /// The start offsets of the holes in each segment.
   var holes: [[UInt32]] = []
   var tail = Bytes()
 
@@ -59,9 +61,9 @@ struct Manifest {
 
   func encode() -> Bytes {
     var buffer = ByteBuffer(capacity: tail.count + 1024)
-    buffer.write(littleEndian: Manifest.magic)
+    buffer.write(littleEndian: KeySpaceManifest.magic)
     let hasHoles = holes.contains { !$0.isEmpty }
-    let version: UInt8 = auth.isUsed ? 4 : hasHoles ? 3 : roster == nil ? 1 : 2
+    let version: UInt8 = auth.isUsed ? 4 : hasHoles ? 3 : memberList == nil ? 1 : 2
     buffer.write(version)
     buffer.write(varint: UInt64(revision))
     buffer.write(varint: UInt64(compacted + 1))
@@ -93,15 +95,15 @@ struct Manifest {
       buffer.write(littleEndian: segment.checksum)
     }
     buffer.write(prefixed: tail)
-    if version >= 3 { buffer.write(roster == nil ? 0 as UInt8 : 1) }
-    if let roster { buffer.write(prefixed: roster.encoded) }
+    if version >= 3 { buffer.write(memberList == nil ? 0 as UInt8 : 1) }
+    if let memberList { buffer.write(prefixed: memberList.encoded) }
     if version >= 3 { writeHoles(into: &buffer) }
     if version >= 4 { auth.encode(into: &buffer) }
     let body = buffer.take()
-    var whole = ByteBuffer(capacity: body.count + 4)
-    whole.write(body)
-    whole.write(littleEndian: CRC32C.checksum(body))
-    return whole.take()
+    var output = ByteBuffer(capacity: body.count + 4)
+    output.write(body)
+    output.write(littleEndian: CRC32C.checksum(body))
+    return output.take()
   }
 
   private func writeHoles(into buffer: inout ByteBuffer) {
@@ -118,7 +120,7 @@ struct Manifest {
   init(decoding bytes: Bytes) throws(KVFormatError) {
     guard bytes.count >= 9 else { throw .truncated(offset: bytes.count) }
     var reader = FormatReader(bytes[0..<bytes.count - 4])
-    guard try reader.readInteger(UInt32.self) == Manifest.magic else { throw .wrongMagic }
+    guard try reader.readInteger(UInt32.self) == KeySpaceManifest.magic else { throw .wrongMagic }
     let version = try reader.readUInt8()
     guard (1...4).contains(version) else { throw .unknownVersion(version) }
     var trailer = FormatReader(bytes[bytes.count - 4..<bytes.count])
@@ -145,13 +147,14 @@ struct Manifest {
     for _ in 0..<(try reader.readCount(itemBytesMin: 6)) {
       segments.append(
         SegmentID(
-          firstRevision: try Manifest.readRevision(&reader), length: try reader.readVarint(),
+          firstRevision: try KeySpaceManifest.readRevision(&reader),
+          length: try reader.readVarint(),
           checksum: try reader.readInteger(UInt32.self)))
     }
     tail = try reader.readPrefixed()
-    let hasRoster = version >= 3 ? try reader.readUInt8() != 0 : version == 2
-    if hasRoster { try readRoster(&reader) }
-    for _ in segments { holes.append(version >= 3 ? try Manifest.readHoles(&reader) : []) }
+    let hasMemberList = version >= 3 ? try reader.readUInt8() != 0 : version == 2
+    if hasMemberList { try readMemberList(&reader) }
+    for _ in segments { holes.append(version >= 3 ? try KeySpaceManifest.readHoles(&reader) : []) }
     if version >= 4 { auth = try AuthStore(from: &reader) }
     guard reader.isAtEnd else { throw .trailingBytes(count: reader.remaining) }
   }
@@ -168,18 +171,18 @@ struct Manifest {
     return offsets
   }
 
-  private mutating func readRoster(_ reader: inout FormatReader) throws(KVFormatError) {
+  private mutating func readMemberList(_ reader: inout FormatReader) throws(KVFormatError) {
     let bytes = try reader.readPrefixed()
     do throws(ProtobufError) {
-      roster = try MemberList(decoding: bytes)
+      memberList = try MemberList(decoding: bytes)
     } catch {
       throw .inconsistentRecord(offset: reader.offset - bytes.count)
     }
   }
 
   private mutating func readScalars(_ reader: inout FormatReader) throws(KVFormatError) {
-    revision = try Manifest.readRevision(&reader)
-    compacted = try Manifest.readRevision(&reader) - 1
+    revision = try KeySpaceManifest.readRevision(&reader)
+    compacted = try KeySpaceManifest.readRevision(&reader) - 1
     guard revision >= 1, compacted <= revision else {
       throw .outOfRange(UInt64(bitPattern: compacted), offset: reader.offset)
     }
@@ -189,7 +192,7 @@ struct Manifest {
     guard nextOrdinal >= 1, nextOrdinal < 1 << 62 else {
       throw .outOfRange(nextOrdinal, offset: reader.offset)
     }
-    certificateRolesRevision = try Manifest.readRevision(&reader)
+    certificateRolesRevision = try KeySpaceManifest.readRevision(&reader)
     certificateRoles = try reader.readPrefixed().detached
   }
 
@@ -206,7 +209,7 @@ struct Manifest {
     }
   }
 
-  /// A number that is a positive Int64 with room to count on.
+  /// Reads a non-negative Int64 with headroom before overflow.
   private static func readRevision(_ reader: inout FormatReader) throws(KVFormatError) -> Int64 {
     let number = try reader.readVarint()
     guard number < 1 << 62 else { throw .outOfRange(number, offset: reader.offset) }
@@ -215,9 +218,10 @@ struct Manifest {
 }
 
 extension KeySpace {
-  /// The state now. Cheap: the tail segment and the leases are copied, sealed segments are named.
+  /// Returns a checkpoint of the current state. It is cheap: only the tail segment and the leases
+  /// are copied.
   public func checkpoint() -> Checkpoint {
-    var manifest = Manifest()
+    var manifest = KeySpaceManifest()
     manifest.revision = revision
     manifest.compacted = compacted
     manifest.clusterMilliseconds = clusterMilliseconds
@@ -230,23 +234,23 @@ extension KeySpace {
     manifest.alarms = alarmMembers
     manifest.leases = lessor.records
     manifest.attributes = memberAttributes
-    manifest.roster = roster
-    manifest.segments = log.identities
+    manifest.memberList = memberList
+    manifest.segments = log.segmentIDs
     manifest.holes = log.segments.dropLast().map(\.holes)
     if configuration.plantedBug.is(.holesForgotten) {
       manifest.holes = manifest.holes.map { _ in [] }
     }
     let tail = log.segments[log.tail].memory
     manifest.tail = tail.bytes(0..<tail.count)
-    return Checkpoint(segments: log.identities, manifest: manifest.encode())
+    return Checkpoint(segments: log.segmentIDs, manifest: manifest.encode())
   }
 
   /// The sealed segments, in the order of the log.
-  public var segments: [SegmentID] { log.identities }
+  public var segments: [SegmentID] { log.segmentIDs }
 
   /// A copy of a sealed segment, or nil if there is no such segment or its file is damaged.
   public func segment(_ id: SegmentID) -> Bytes? {
-    guard let position = log.identities.firstIndex(of: id) else { return nil }
+    guard let position = log.segmentIDs.firstIndex(of: id) else { return nil }
     let memory = log.segments[position].memory
     let bytes = memory.bytes(0..<memory.count)
     guard let source = log.segments[position].source, !id.matches(bytes) else { return bytes }
@@ -258,20 +262,20 @@ extension KeySpace {
 
   /// Returns the file of a sealed segment, or nil if the segment is in memory or does not exist.
   public func mappedFile(of id: SegmentID) -> (any MappedFile)? {
-    log.identities.firstIndex(of: id).flatMap { log.segments[$0].memory.file }
+    log.segmentIDs.firstIndex(of: id).flatMap { log.segments[$0].memory.file }
   }
 
   /// Sealed segments that are not read from mapped files yet.
   public var unmappedSegments: [SegmentID] { log.unmapped }
 
-  /// Reads a sealed segment from its file from now on: its memory comes back, and what is looked at
-  /// is in memory as long as the system likes. False, and nothing changes, where the state has no
-  /// such segment (any more) or the file does not hold it.
+  /// Switches a sealed segment to its mapped file, which frees its memory and leaves caching to the
+  /// kernel. Returns false, without changes, if the segment no longer exists or the file does not
+  /// match it.
   public mutating func map(_ id: SegmentID, to file: any MappedFile) -> Bool {
-    guard let position = log.identities.firstIndex(of: id) else { return false }
+    guard let position = log.segmentIDs.firstIndex(of: id) else { return false }
     return log.map(position, to: file)
   }
 
-  /// Gives the pages of mapped segments that were looked at back to the system.
+  /// Releases the resident pages of mapped segments to the system.
   public func releaseMappedPages() { log.releasePages() }
 }

@@ -2,7 +2,7 @@ public import Base
 public import EtcdAPI
 
 extension KeySpace {
-  /// The cluster time until which a lease granted or renewed now is held.
+  /// Returns the expiry, in cluster time, of a lease that is granted or renewed now.
   func expiry(after seconds: Int64) -> UInt64 {
     let (milliseconds, overflow) = UInt64(max(0, seconds)).multipliedReportingOverflow(by: 1000)
     let (expiry, sumOverflow) = clusterMilliseconds.addingReportingOverflow(milliseconds)
@@ -10,14 +10,14 @@ extension KeySpace {
   }
 
   mutating func applyLeaseGrant(
-    _ command: Command, _ writer: inout ResponseWriter
+    _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: LeaseGrantRequest = try RequestCheck.decode(command.body)
     try authorize(.authenticated, command.identity)
-    try refuseWhenCorrupt()
-    try refuseWhenFull()
+    try rejectIfCorrupt()
+    try rejectIfFull()
     guard request.ttl <= RequestCheck.leaseTTLMax else { throw .leaseTTLTooLarge }
-    // 0 is no lease: the proposer has chosen an identifier.
+    // 0 is not a valid lease ID. The proposer must have assigned one.
     guard request.id != 0 else { throw .leaseNotFound }
     if lessor.contains(request.id) { throw .leaseExists }
     lessor.grant(request.id, seconds: request.ttl, expiry: expiry(after: request.ttl))
@@ -28,20 +28,20 @@ extension KeySpace {
   }
 
   mutating func applyLeaseRevoke(
-    _ command: Command, _ writer: inout ResponseWriter
+    _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: LeaseRevokeRequest = try RequestCheck.decode(command.body)
     let permissions = try permissions(command.identity)
-    try refuseWhenCorrupt()
+    try rejectIfCorrupt()
     guard let lease = lessor[request.id] else { throw .leaseNotFound }
     if let permissions { try checkKeys(of: lease, .write, permissions) }
-    end(lease, beginWrite(command))
+    revoke(lease, startWrite(command))
     writer.writeHeader(revision)
   }
 
-  /// An unknown lease is answered with TTL 0, as etcd's keep-alive stream does.
+  /// For an unknown lease, responds with TTL 0, as etcd's keep-alive stream does.
   mutating func applyLeaseRenew(
-    _ command: Command, _ writer: inout ResponseWriter
+    _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: LeaseKeepAliveRequest = try RequestCheck.decode(command.body)
     let permissions = try permissions(command.identity)
@@ -59,19 +59,19 @@ extension KeySpace {
     writer.write(lease?.grantedSeconds ?? 0, field: 3)
   }
 
-  /// Ends the leases that are due by the batch's time, each in a revision of its own.
+  /// Expires the leases that are due at the batch's time, each in its own revision.
   ///
-  /// Strictly later than the expiry: cluster time is in whole milliseconds, and no lease may end
-  /// before its granted time.
+  /// The time must be strictly after the expiry, because cluster time is truncated to milliseconds
+  /// and no lease may expire early.
   mutating func expireLeases() {
-    while let lease = lessor.nextEnded(before: clusterMilliseconds) {
-      end(lease, WriteContext(main: revision + 1, user: Bytes()))
+    while let lease = lessor.nextExpired(before: clusterMilliseconds) {
+      revoke(lease, WriteContext(main: revision + 1, user: Bytes()))
       counters.leasesExpired += 1
     }
   }
 
   /// Deletes the lease's keys in key order, all in one revision.
-  private mutating func end(_ lease: Lease, _ context: WriteContext) {
+  private mutating func revoke(_ lease: Lease, _ context: WriteContext) {
     var write = context
     for key in lease.sortedKeys where damagedSegment == nil {
       guard let value = tree.find(key), value & KeyTree.uncounted == 0,
@@ -86,8 +86,8 @@ extension KeySpace {
 
   // MARK: Reads
 
-  /// Writes a LeaseTimeToLiveResponse. `clusterMilliseconds` is the cluster time now, as the leader
-  /// knows it; TTL -1 says that there is no such lease.
+  /// Writes a LeaseTimeToLiveResponse. `clusterMilliseconds` is the leader's current cluster time.
+  /// TTL -1 means that the lease does not exist.
   public func leaseTimeToLive(
     _ request: LeaseTimeToLiveRequest, identity: ClientIdentity?, clusterMilliseconds now: UInt64,
     header: ResponseHeader, into buffer: inout ByteBuffer
@@ -95,28 +95,28 @@ extension KeySpace {
     let permissions = try permissions(identity)
     let lease = lessor[request.id]
     if request.keys, let lease, let permissions { try checkKeys(of: lease, .read, permissions) }
-    answer(header, into: &buffer) { writer in
+    writeResponse(header, into: &buffer) { writer in
       writer.writeHeader(revision)
       writer.write(request.id, field: 2)
       guard let lease else {
         writer.write(-1, field: 3)
         return
       }
-      let left = lease.expiry > now ? (lease.expiry - now) / 1000 : 0
-      writer.write(Int64(clamping: left), field: 3)
+      let remainingSeconds = lease.expiry > now ? (lease.expiry - now) / 1000 : 0
+      writer.write(Int64(clamping: remainingSeconds), field: 3)
       writer.write(lease.grantedSeconds, field: 4)
       if request.keys { for key in lease.sortedKeys { writer.write(bytes: key, field: 5) } }
     }
   }
 
-  /// Writes a LeaseLeasesResponse, by expiry.
+  /// Writes a LeaseLeasesResponse, sorted by expiry.
   public func leaseLeases(
     identity: ClientIdentity?, header: ResponseHeader, into buffer: inout ByteBuffer
   ) throws(KVError) {
     if let permissions = try permissions(identity), permissions.userName != nil {
       for lease in lessor.sorted { try checkKeys(of: lease, .read, permissions) }
     }
-    answer(header, into: &buffer) { writer in
+    writeResponse(header, into: &buffer) { writer in
       writer.writeHeader(revision)
       for lease in lessor.sorted {
         writer.write(message: LeaseStatus(id: lease.id), field: 2)

@@ -1,13 +1,13 @@
 import Base
 import EtcdAPI
 
-/// A Txn whose compares were evaluated: which branch runs, nested ones included.
+/// The branches that a Txn and its nested Txns take, after evaluating their compares.
 ///
 /// All compares see the state before the Txn (etcd compareToPath).
 struct TransactionPath {
   let succeeded: Bool
   let operations: [RequestOp]
-  /// Of the nested Txns among `operations`, in order.
+  /// The paths of the nested Txns among `operations`, in order.
   var nested: [TransactionPath] = []
 }
 
@@ -22,7 +22,7 @@ extension KeySpace {
     return path
   }
 
-  /// Everything that could fail, before anything is done: a Txn happens wholly or not at all.
+  /// Checks everything that could fail before any operation runs, so that a Txn is atomic.
   func precheck(_ path: TransactionPath) throws(KVError) {
     var nested = path.nested.makeIterator()
     for operation in path.operations {
@@ -30,7 +30,7 @@ extension KeySpace {
       case .range(let request):
         try RequestCheck.check(request)
         _ = try readRevision(request, current: revision)
-        // Only within a Txn does etcd hold a revision below zero against the compaction.
+        // etcd compares a negative revision with the compacted revision only within a Txn.
         if request.revision != 0, request.revision < compacted { throw .compacted }
       case .put(let request):
         try RequestCheck.check(request)
@@ -46,44 +46,44 @@ extension KeySpace {
     _ path: TransactionPath, _ write: inout WriteContext, _ writer: inout ResponseWriter,
     isNested: Bool = false
   ) {
-    // The outer header has the revision after the Txn, which is known once it ran: a Txn of which
-    // some operation writes has a fixed one.
-    let willWrite = isNested || writes(path)
-    writer.writeHeader(willWrite ? write.main : revision, isNested ? .empty : .whole)
+    // The outer header has the revision after the Txn. It is known in advance, since it depends
+    // only on whether any operation writes.
+    let willWrite = isNested || willChangeState(path)
+    writer.writeHeader(willWrite ? write.main : revision, isNested ? .empty : .full)
     writer.write(path.succeeded, field: 2)
     var nested = path.nested.makeIterator()
     for operation in path.operations {
-      let response = writer.begin(field: 3)
+      let response = writer.startMessage(field: 3)
       switch operation.request {
       case .range(let request):
-        let body = writer.begin(field: 1)
+        let body = writer.startMessage(field: 1)
         let current = visibleRevision(write)
         let revision = request.revision > 0 ? request.revision : current
-        answerRange(request, at: revision, current: current, &writer, .nested)
-        writer.end(body)
+        writeRange(request, at: revision, current: current, &writer, .nested)
+        writer.endMessage(body)
       case .put(let request):
-        let body = writer.begin(field: 2)
+        let body = writer.startMessage(field: 2)
         put(request, &write, &writer, .nested)
-        writer.end(body)
+        writer.endMessage(body)
       case .deleteRange(let request):
-        let body = writer.begin(field: 3)
-        var deletion = Deletion(request, in: write)
+        let body = writer.startMessage(field: 3)
+        var deletion = RangeDeletion(request, in: write)
         _ = advance(&deletion, keysMax: .max, &writer, .nested)
         write = deletion.write
-        writer.end(body)
+        writer.endMessage(body)
       case .txn:
-        let body = writer.begin(field: 4)
+        let body = writer.startMessage(field: 4)
         if let next = nested.next() { run(next, &write, &writer, isNested: true) }
-        writer.end(body)
+        writer.endMessage(body)
       case nil: preconditionFailure("empty operations are refused before")
       }
-      writer.end(response)
+      writer.endMessage(response)
     }
   }
 
-  /// Whether running the path changes anything: puts do, deletions where something is there to
-  /// delete before the Txn (what it puts itself it cannot delete).
-  private func writes(_ path: TransactionPath) -> Bool {
+  /// Whether running the path changes anything: it has a put, or a deletion of keys that exist
+  /// before the Txn. A Txn cannot delete its own puts.
+  private func willChangeState(_ path: TransactionPath) -> Bool {
     var nested = path.nested.makeIterator()
     for operation in path.operations {
       switch operation.request {
@@ -91,40 +91,40 @@ extension KeySpace {
       case .deleteRange(let request):
         let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd)
         if count(range, at: revision, current: revision) > 0 { return true }
-      case .txn: if let next = nested.next(), writes(next) { return true }
+      case .txn: if let next = nested.next(), willChangeState(next) { return true }
       case .range, nil: break
       }
     }
     return false
   }
 
-  /// The same for a Txn that only reads.
+  /// Runs a read-only Txn.
   func read(_ path: TransactionPath, _ writer: inout ResponseWriter, isNested: Bool = false) {
-    writer.writeHeader(revision, isNested ? .empty : .whole)
+    writer.writeHeader(revision, isNested ? .empty : .full)
     writer.write(path.succeeded, field: 2)
     var nested = path.nested.makeIterator()
     for operation in path.operations {
-      let response = writer.begin(field: 3)
+      let response = writer.startMessage(field: 3)
       switch operation.request {
       case .range(let request):
-        let body = writer.begin(field: 1)
+        let body = writer.startMessage(field: 1)
         let readRevision = request.revision > 0 ? request.revision : revision
-        answerRange(request, at: readRevision, current: revision, &writer, .nested)
-        writer.end(body)
+        writeRange(request, at: readRevision, current: revision, &writer, .nested)
+        writer.endMessage(body)
       case .txn:
-        let body = writer.begin(field: 4)
+        let body = writer.startMessage(field: 4)
         if let next = nested.next() { read(next, &writer, isNested: true) }
-        writer.end(body)
+        writer.endMessage(body)
       case .put, .deleteRange, nil: preconditionFailure("a read-only Txn only reads")
       }
-      writer.end(response)
+      writer.endMessage(response)
     }
   }
 
   // MARK: Compares
 
-  /// etcd applyCompare: every key of the range must satisfy it; where there is none, a key whose
-  /// numbers are all zero, and no value compares to a missing one.
+  /// Evaluates a compare like etcd's applyCompare: every key in the range must satisfy it. An empty
+  /// range counts as one key with all numbers zero, and fails any value comparison.
   private func holds(_ compare: Compare) -> Bool {
     let range = KeyRange(key: compare.key, rangeEnd: compare.rangeEnd)
     if range.isSingle { return compare.holds(record(of: range.start, at: revision)) }
@@ -157,25 +157,26 @@ extension Compare {
     }
   }
 
-  /// Negative, zero or positive as the record's field is less than, equal to or greater than what
-  /// the request gives. A union of another target counts as zero (etcd compareKV).
+  /// Returns a negative, zero or positive number if the record's field is less than, equal to or
+  /// greater than the request's value. A union value of another target counts as zero (etcd
+  /// compareKV).
   private func order(of record: LogRecord?) -> Int {
     let fields = record?.knownFields ?? LogRecord.Fields()
-    var given: Int64 = 0
-    let own: Int64
+    var expected: Int64 = 0
+    let actual: Int64
     switch target {
     case .version:
-      own = fields.version
-      if case .version(let number) = targetUnion { given = number }
+      actual = fields.version
+      if case .version(let number) = targetUnion { expected = number }
     case .create:
-      own = fields.createRevision
-      if case .createRevision(let number) = targetUnion { given = number }
+      actual = fields.createRevision
+      if case .createRevision(let number) = targetUnion { expected = number }
     case .mod:
-      own = fields.modRevision
-      if case .modRevision(let number) = targetUnion { given = number }
+      actual = fields.modRevision
+      if case .modRevision(let number) = targetUnion { expected = number }
     case .lease:
-      own = fields.lease
-      if case .lease(let number) = targetUnion { given = number }
+      actual = fields.lease
+      if case .lease(let number) = targetUnion { expected = number }
     case .value:
       var value = Bytes()
       if case .value(let bytes) = targetUnion { value = bytes }
@@ -183,6 +184,6 @@ extension Compare {
       return record.map { $0.memory.compare(fields.value, with: value) } ?? 0
     case .unrecognized: return 0
     }
-    return own == given ? 0 : own < given ? -1 : 1
+    return actual == expected ? 0 : actual < expected ? -1 : 1
   }
 }

@@ -1,14 +1,14 @@
 public import Base
 public import EtcdAPI
 
-/// The verbs of this member's watch streams. A stream is the caller's number; it begins with its
-/// first request and ends with `closeWatchStream`.
+/// Operations on this member's watch streams. The caller assigns the stream IDs. A stream starts
+/// with its first request and ends with `closeWatchStream`.
 extension KeySpace {
-  /// Watches of all streams.
+  /// The number of watches on all streams.
   public var watcherCount: Int { hub.count }
   public var watchStreamCount: Int { hub.streams.count }
 
-  /// Takes a request from a stream's client; what must be answered at once is.
+  /// Handles a request from a stream's client, and writes any immediate response.
   public mutating func watch(
     stream: UInt64, request: WatchRequest, identity: ClientIdentity?, now: Instant,
     header: ResponseHeader, into output: inout WatchOutput
@@ -26,39 +26,40 @@ extension KeySpace {
       }
       writer.canceled(stream, cancel.watchID, revision: revision, into: &output)
     case .progress:
-      guard hub.streams[stream]?.owesProgress == false else { return }
-      hub.streams[stream]?.owesProgress = true
-      hub.owing.append(stream)
+      guard hub.streams[stream]?.isProgressRequested == false else { return }
+      hub.streams[stream]?.isProgressRequested = true
+      hub.pendingProgressStreams.append(stream)
     case nil: return
     }
   }
 
-  /// Ends a stream and its watches; nothing more comes out for it.
+  /// Closes a stream and its watches. It produces no further output.
   public mutating func closeWatchStream(_ stream: UInt64) {
     guard let closed = hub.streams[stream] else { return }
-    // All at once: each watch would look for itself among the others.
-    hub.streams[stream]?.late.removeAll()
+    // Clear the queue first, because removing each watch would otherwise scan it.
+    hub.streams[stream]?.unsynced.removeAll()
     for slot in closed.slots.values.sorted() { hub.remove(slot) }
     hub.streams[stream] = nil
-    hub.owing.removeAll { $0 == stream }
-    hub.endings.removeAll { $0.stream == stream }
+    hub.pendingProgressStreams.removeAll { $0 == stream }
+    hub.cancellations.removeAll { $0.stream == stream }
   }
 
-  /// A congested stream gets nothing from `pumpWatches`; its watches go on from where they were.
+  /// Pauses or resumes a stream. `pumpWatches` skips a congested stream, and its watches later
+  /// resume where they stopped.
   public mutating func setCongested(stream: UInt64, _ isCongested: Bool) {
     guard hub.streams[stream] != nil else { return }
     hub.streams[stream]?.isCongested = isCongested
     hub.enqueueStream(stream)
   }
 
-  /// Takes over the watches of the state that a snapshot replaces: they go on without a gap, or end
-  /// with the compacted revision.
+  /// Takes over the watches of the state that a snapshot replaces. They continue without a gap, or
+  /// end with a compaction error.
   public mutating func adoptWatches(of replaced: inout KeySpace) {
     hub = WatchHub()
     swap(&hub, &replaced.hub)
     for slot in hub.slots where hub.watchers[slot].isSynced {
-      let next = max(hub.watchers[slot].next, hub.position + 1)
-      if next <= revision { hub.makeLate(slot, from: next) }
+      let next = max(hub.watchers[slot].nextRevision, hub.position + 1)
+      if next <= revision { hub.markUnsynced(slot, from: next) }
     }
     hub.position = revision
     hub.nextOrdinal = log.nextOrdinal
@@ -69,7 +70,7 @@ extension KeySpace {
     _ stream: UInt64, _ request: WatchCreateRequest, _ identity: ClientIdentity?, _ now: Instant,
     _ writer: WatchResponseWriter, _ output: inout WatchOutput
   ) {
-    // etcd reads an empty key as the first one.
+    // etcd treats an empty key as the smallest key.
     let range = KeyRange(
       key: request.key.isEmpty ? Bytes([0]) : request.key, rangeEnd: request.rangeEnd
     ).detached
@@ -78,23 +79,23 @@ extension KeySpace {
       grants = try watchGrants(range, identity)
     } catch {
       let reason = cancelReason(error, for: identity)
-      return writer.refused(stream, revision: revision, reason: reason, into: &output)
+      return writer.rejected(stream, revision: revision, reason: reason, into: &output)
     }
     if request.startRevision < 0 {
       let reason = KVError.compacted.status.text
-      return writer.refused(stream, revision: revision, reason: reason, into: &output)
+      return writer.rejected(stream, revision: revision, reason: reason, into: &output)
     }
     if range.isEmpty {
       let reason = "mvcc: watcher range is empty"
-      return writer.refused(stream, revision: revision, reason: reason, into: &output)
+      return writer.rejected(stream, revision: revision, reason: reason, into: &output)
     }
     guard let id = watchID(stream, request.watchID) else {
       let reason = "mvcc: duplicate watch ID provided on the WatchStream"
-      return writer.refused(stream, revision: revision, reason: reason, into: &output)
+      return writer.rejected(stream, revision: revision, reason: reason, into: &output)
     }
     writer.created(stream, id, revision: revision, into: &output)
     if request.startRevision > 0 && request.startRevision < compacted {
-      hub.streams[stream]?.noteCompacted(id)
+      hub.streams[stream]?.recordCompacted(id)
       return writer.compacted(stream, id, compactRevision: compacted, into: &output)
     }
     if hub.count == 0 {
@@ -109,12 +110,14 @@ extension KeySpace {
         skipsDeletes: request.filters.contains(.nodelete), wantsPrevious: request.prevKv,
         wantsOrigin: request.withOrigin,
         wantsProgress: request.progressNotify, mayFragment: request.fragment,
-        next: request.startRevision == 0 ? revision + 1 : request.startRevision, grants: grants,
+        nextRevision: request.startRevision == 0 ? revision + 1 : request.startRevision,
+        grants: grants,
         lastSent: now))
-    if hub.watchers[slot].next > hub.position { hub.sync(slot) } else { hub.enqueue(slot) }
+    if hub.watchers[slot].nextRevision > hub.position { hub.sync(slot) } else { hub.enqueue(slot) }
   }
 
-  /// The id that the client chose, if it is free, or the next free one.
+  /// Returns the client's chosen ID, or nil if it is in use. If the client chose none, returns the
+  /// next free ID.
   private mutating func watchID(_ stream: UInt64, _ chosen: Int64) -> Int64? {
     guard var state = hub.streams[stream] else { return nil }
     if chosen != 0 { return state.slots[chosen] == nil ? chosen : nil }
@@ -126,7 +129,7 @@ extension KeySpace {
 
   // MARK: Permissions
 
-  /// Whether a watch is permitted; gives the grant keys that it rests on, if it rests on any.
+  /// Throws unless the watch is permitted. Returns the grant keys on which it depends, if any.
   private func watchGrants(
     _ range: KeyRange, _ identity: ClientIdentity?
   ) throws(KVError) -> [Bytes] {
@@ -137,8 +140,8 @@ extension KeySpace {
     return grants
   }
 
-  /// Returns the text that refuses a watch. etcd's clients expect the whole gRPC error, and
-  /// released components, which have certificate roles, only its message.
+  /// Returns the cancel reason for a rejected watch. etcd clients expect the full gRPC error, and
+  /// released Keelson components, which have certificate roles, only its message.
   private func cancelReason(_ error: KVError, for identity: ClientIdentity?) -> String {
     let status = error.status
     let isComponent = (try? permissions(identity))?.hasRole == true
@@ -156,17 +159,17 @@ extension KeySpace {
       do throws(KVError) {
         hub.setGrants(try watchGrants(watcher.range, watcher.identity), of: slot)
       } catch {
-        endWatch(slot, .refused(reason: cancelReason(error, for: watcher.identity)))
+        endWatch(slot, .rejected(reason: cancelReason(error, for: watcher.identity)))
       }
     }
   }
 
-  /// Removes a watch and leaves word for its client.
-  mutating func endWatch(_ slot: Int, _ cause: WatchHub.Ending.Cause) {
+  /// Removes a watch and queues a notification for its client.
+  mutating func endWatch(_ slot: Int, _ cause: WatchHub.Cancellation.Cause) {
     let watcher = hub.watchers[slot]
-    if case .compacted = cause { hub.streams[watcher.stream]?.noteCompacted(watcher.id) }
-    hub.endings.append(
-      WatchHub.Ending(stream: watcher.stream, id: watcher.id, cause: cause))
+    if case .compacted = cause { hub.streams[watcher.stream]?.recordCompacted(watcher.id) }
+    hub.cancellations.append(
+      WatchHub.Cancellation(stream: watcher.stream, id: watcher.id, cause: cause))
     hub.remove(slot)
   }
 }

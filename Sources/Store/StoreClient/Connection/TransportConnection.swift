@@ -7,14 +7,14 @@ import Linux
 import StoreClientCore
 import Transport
 
-/// Connects over TCP, with TLS where the endpoint or the credentials ask for it.
+/// Connects over TCP, and uses TLS if the endpoint or the credentials require it.
 struct TransportConnector: MemberConnector {
   let credentials: StoreCredentials
   let options: StoreClientOptions
   let loop: EventLoop
 
   func connect(to endpoint: StoreEndpoint) throws(CallFailure) -> any MemberConnection {
-    var channel = ChannelSettings(tls: try context(for: endpoint))
+    var channel = ChannelSettings(tls: try tlsContext(for: endpoint))
     channel.handshakeTimeout = options.dialTimeout
     var settings = GRPCClientSettings(channel: channel)
     settings.channel.connectTimeout = options.dialTimeout
@@ -28,8 +28,8 @@ struct TransportConnector: MemberConnector {
     return TransportConnection(endpoint: endpoint.text, client: client, logger: logger, loop: loop)
   }
 
-  /// nil: plain text.
-  private func context(for endpoint: StoreEndpoint) throws(CallFailure) -> TLSContext? {
+  /// Returns the TLS context, or nil for a plaintext connection.
+  private func tlsContext(for endpoint: StoreEndpoint) throws(CallFailure) -> TLSContext? {
     guard endpoint.isSecure ?? credentials.requiresTLS else { return nil }
     do {
       return try TLSContext(credentials.tlsSettings(protocols: ["h2"]))
@@ -47,19 +47,19 @@ extension StoreCredentials {
 
   /// The TLS settings of a client that offers these ALPN protocols.
   package func tlsSettings(protocols: [String]) -> TLSSettings {
-    var own: TLSCredentials?
+    var clientCredentials: TLSCredentials?
     if let certificate, let key {
-      own = TLSCredentials(certificateFile: certificate, privateKeyFile: key)
+      clientCredentials = TLSCredentials(certificateFile: certificate, privateKeyFile: key)
     }
     return TLSSettings(
-      role: .client, credentials: own, trustedFile: trustedCAs,
+      role: .client, credentials: clientCredentials, trustedFile: trustedCAs,
       verification: skipsVerification ? .none : .required, protocols: protocols)
   }
 }
 
 private final class TransportConnection: MemberConnection {
-  /// A member that lost its leader ends streams that say so, rather than keep them silent.
-  private static let wantsLeader: HeaderFields = ["hasleader": "true"]
+  /// With this metadata, a member that loses its leader ends the stream instead of leaving it idle.
+  private static let requireLeaderMetadata: HeaderFields = ["hasleader": "true"]
 
   private let endpoint: String
   private let loop: EventLoop
@@ -73,7 +73,7 @@ private final class TransportConnection: MemberConnection {
     self.client = LoopBound(client, on: loop)
   }
 
-  /// The last reference may be dropped anywhere.
+  /// The last reference may be released on any thread.
   deinit {
     loop.submit { [client] in client.value.close() }
   }
@@ -115,17 +115,17 @@ private final class TransportConnection: MemberConnection {
   }
 
   private static func metadata(token: String?, requiresLeader: Bool) -> HeaderFields {
-    var metadata = requiresLeader ? wantsLeader : HeaderFields()
+    var metadata = requiresLeader ? requireLeaderMetadata : HeaderFields()
     if let token { metadata.append("token", Bytes(token)) }
     return metadata
   }
 
   func open(
-    _ method: MethodPath, _ first: Bytes, token: String?,
+    _ method: MethodPath, _ firstMessage: Bytes, token: String?,
     handler: @escaping (StreamEvent) -> Void
   ) -> any MemberStream {
     let stream = TransportStream(connection: self)
-    // A backup is needed most where there is no leader.
+    // A backup must also work when the cluster has no leader.
     let metadata = Self.metadata(token: token, requiresLeader: method != .snapshot)
     logger.debug("stream", ["endpoint": endpoint, "method": method.rawValue])
     stream.call = client.value.start(
@@ -133,30 +133,30 @@ private final class TransportConnection: MemberConnection {
     ) { [endpoint, logger] event in
       switch event {
       case .opened, .writable: break
-      case .message(let message): if !stream.isOver { handler(.message(message)) }
+      case .message(let message): if !stream.isEnded { handler(.message(message)) }
       case .ended(let error):
         logger.debug("stream closed", ["error": error.map { "\($0)" } ?? "none"])
         if stream.end() { handler(.ended(error.map { CallFailure($0, endpoint: endpoint) })) }
       }
     }
-    stream.send(first)
+    stream.send(firstMessage)
     if !method.isClientStreaming { stream.call?.halfClose() }
     return stream
   }
 }
 
 private final class TransportStream: MemberStream {
-  /// Kept to the stream's end: a connection lives as long as its streams.
+  /// Retained until the stream ends, so that a connection outlives its streams.
   private var connection: TransportConnection?
   fileprivate var call: GRPCCall?
 
   init(connection: TransportConnection) { self.connection = connection }
 
-  var isOver: Bool { connection == nil }
+  var isEnded: Bool { connection == nil }
 
-  /// False where it had ended before.
+  /// Marks the stream as ended. Returns false if it had already ended.
   func end() -> Bool {
-    guard !isOver else { return false }
+    guard !isEnded else { return false }
     (connection, call) = (nil, nil)
     return true
   }
@@ -225,8 +225,8 @@ extension ChannelLoss {
     switch self {
     case .closed(let reason): reason.text
     case .reset(let code): "stream reset: \(code)"
-    case .protocolBroken: "the server's response is not HTTP/2; the endpoint may require https"
-    case .silent: "keepalive ping timed out"
+    case .protocolError: "the server's response is not HTTP/2; the endpoint may require https"
+    case .pingTimeout: "keepalive ping timed out"
     }
   }
 }

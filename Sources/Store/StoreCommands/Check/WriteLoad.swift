@@ -47,16 +47,16 @@ struct WriteLoad: Sendable {
     }
   }
 
-  /// Connects and authenticates the clients, so that neither counts as latency. Fails if the
-  /// prefix has keys, because all of them are deleted afterwards.
+  /// Connects and authenticates the clients, so that neither counts as latency. Fails if the prefix
+  /// has keys, because the test deletes all keys under it.
   func connect(_ session: CommandSession) async throws(CommandFailure) -> [StoreClient] {
-    // If the limit stays too low, the connections report it.
+    // If the limit cannot be raised, the connection attempts report the error.
     try? Machine.raiseOpenFilesLimit()
     var request = RangeRequest(prefix: prefix)
     (request.limit, request.keysOnly) = (1, true)
     var clients: [StoreClient] = []
     while clients.count < clientCount {
-      let response = try await session.ask { (client) async throws(StoreError) in
+      let response = try await session.call { (client) async throws(StoreError) in
         clients.append(client)
         return try await client.range(request)
       }

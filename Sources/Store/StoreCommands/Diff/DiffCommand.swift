@@ -17,7 +17,7 @@ extension StoreCommand {
     let format = session.printer.style.format
     guard format != .fields, format != .protobuf else { throw format.unsupported }
     if case .prefixes(let desired, let actual, _) = target {
-      let reconciler = try await session.ask { (client) async throws(StoreError) in
+      let reconciler = try await session.call { (client) async throws(StoreError) in
         try await client.reconciler(desired: desired, actual: actual)
       }
       if let reconciler, reconciler.actual != actual {
@@ -58,11 +58,12 @@ private struct DiffRun {
   var printer: DiffPrinter
 
   private static let pageKeys: Int64 = 500
-  /// Within etcd's limit of operations in a transaction. It splits no group of two or three keys.
+  /// The reads per transaction: within etcd's operation limit, and a multiple of 2 and 3 so that no
+  /// group of keys is split.
   private static let readsMax = 126
 
   mutating func run(watches: Bool) async throws(CommandFailure) {
-    let (entries, revision) = try await readFirst()
+    let (entries, revision) = try await readInitialState()
     let updates = state.replace(with: entries)
     guard watches else {
       return console.write(Bytes(printer.text(updates.map(\.row), at: revision)))
@@ -81,7 +82,9 @@ private struct DiffRun {
 
   // MARK: - Reading
 
-  private func readFirst() async throws(CommandFailure) -> (entries: [KeyValue], revision: Int64) {
+  private func readInitialState() async throws(CommandFailure) -> (
+    entries: [KeyValue], revision: Int64
+  ) {
     let unknown: Bytes
     do throws(StoreError) {
       let result = try await readAll()
@@ -151,7 +154,7 @@ private struct DiffRun {
     let (batches, sink) = AsyncStream.makeStream(of: Result<WatchBatch, StoreError>.self)
     let watches = state.target.prefixes.map { prefix in
       var request = WatchCreateRequest(prefix: prefix, startRevision: revision + 1)
-      // Progress notifications let a quiet watch resume after a compaction.
+      // Progress notifications let an idle watch resume after a compaction.
       request.progressNotify = true
       return client.watch(request)
     }

@@ -3,15 +3,15 @@ import EtcdAPI
 import Protobuf
 import StoreClient
 
-/// One of the stores that a command copies between. Its failures say which one it is.
+/// The source or target store of a copy. Its failures include its name.
 struct ImportPeer: Sendable {
   let name: String
   let client: StoreClient
-  /// Returns the advice for an error if it differs from the usual one.
+  /// Returns a hint for an error, or nil to use the default hint.
   private let hint: @Sendable (StoreError) -> String?
 
-  /// The first key, and as a range's end the end of all keys.
-  static let edge = Bytes([0])
+  /// The smallest key. As a range end, it means the end of the key space.
+  static let zeroKey = Bytes([0])
 
   init(
     _ name: String, _ client: StoreClient,
@@ -20,7 +20,7 @@ struct ImportPeer: Sendable {
     (self.name, self.client, self.hint) = (name, client, hint)
   }
 
-  func ask<Response>(
+  func call<Response>(
     _ body: (StoreClient) async throws(StoreError) -> Response
   ) async throws(CommandFailure) -> Response {
     do {
@@ -37,17 +37,17 @@ struct ImportPeer: Sendable {
   }
 
   /// Returns the newest revision, by a linearizable read.
-  func revision(reading key: Bytes = edge) async throws(CommandFailure) -> Int64 {
+  func revision(reading key: Bytes = zeroKey) async throws(CommandFailure) -> Int64 {
     try await read(RangeRequest(key: key, countOnly: true)).header?.revision ?? 0
   }
 
   func read(_ request: RangeRequest) async throws(CommandFailure) -> RangeResponse {
-    try await ask { (client) async throws(StoreError) in try await client.range(request) }
+    try await call { (client) async throws(StoreError) in try await client.range(request) }
   }
 
   /// Reads the keys with a prefix at a revision, and passes each page and its request to `body`.
   ///
-  /// etcd counts all further keys for each page, so pages grow until they have some megabytes.
+  /// etcd counts all remaining keys for each page, so the page size grows to several megabytes.
   func readPages(
     of prefix: Bytes = Bytes(), at revision: Int64,
     _ body: (RangeRequest, RangeResponse) async throws(CommandFailure) -> Void

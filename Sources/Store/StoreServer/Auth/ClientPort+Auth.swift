@@ -7,12 +7,12 @@ import Linux
 import Protobuf
 import StoreServerCore
 
-/// Tokens and passwords, for gRPC and the JSON gateway alike.
+/// Token and password handling, shared by gRPC and the JSON gateway.
 extension ClientPort {
   private static let tokenField: Bytes = "token"
   private static let authorizationField: Bytes = "authorization"
 
-  /// Returns the identity of a certificate with the user of the call's token, if it has one.
+  /// Returns the certificate's identity, with the user from the call's token if there is one.
   func addingUser(of metadata: HeaderFields, to certificate: ClientIdentity?) -> ClientIdentity? {
     guard let token = metadata[Self.tokenField] ?? metadata[Self.authorizationField],
       !token.isEmpty, let owner
@@ -23,20 +23,20 @@ extension ClientPort {
     return identity
   }
 
-  /// Whether a certificate's CN names a user. That of a node never does, so that the CA for nodes
-  /// cannot issue a certificate for the user root.
+  /// Whether a certificate's CN names a user. A node's CN never does, so that the node CA cannot
+  /// issue a certificate for the user root.
   func namesUser(_ certificate: ClientIdentity) -> Bool {
     trustsCommonName && !certificate.commonName.isEmpty
       && certificate.organizations != [CertificateRoles.node]
   }
 
-  func begin(_ job: PasswordJob) {
+  func startPasswordJob(_ job: PasswordJob) {
     guard let owner else { return }
     let (origin, issuer) = (job.origin, tokens?.issuer(secret: owner.tokenSecret))
     passwords.add(job, issuer: issuer) { [weak self] in
       self?.calls.method(of: origin) != nil
     } completion: { [weak self] outcome in
-      if case .verify(let user, _, _) = job.work, case .refused(.authenticationFailed) = outcome {
+      if case .verify(let user, _, _) = job.work, case .rejected(.authenticationFailed) = outcome {
         self?.logger.warn("authentication failed", ["user": user.prefix(255).text])
       }
       self?.finish(origin, with: outcome)
@@ -46,10 +46,11 @@ extension ClientPort {
   private func finish(_ origin: RequestOrigin, with outcome: PasswordWorkers.Outcome) {
     guard let owner else { return }
     switch outcome {
-    case .request(let event): owner.take(event)
-    case .refused(let status): refuse(origin, status)
+    case .request(let event): owner.handle(event)
+    case .rejected(let status): reject(origin, status)
     case .token(let token):
-      deliver(answer: AuthenticateResponse(header: owner.header, token: token).encoded, to: origin)
+      deliver(
+        response: AuthenticateResponse(header: owner.header, token: token).encoded, to: origin)
     }
   }
 }

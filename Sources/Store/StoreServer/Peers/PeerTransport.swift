@@ -7,19 +7,19 @@ package import Linux
 package import StoreServerCore
 import Transport
 
-/// What the peer transport tells the server, on the loop's thread.
+/// Receives the events of the peer transport, on the event loop's thread.
 package protocol PeerTransportDelegate: AnyObject {
-  /// Frames to the peer flow from now on.
+  /// Called when frames can be sent to the peer.
   func peerConnected(_ peer: NodeID)
   func peerDisconnected(_ peer: NodeID)
   func peerReceived(_ frame: Bytes, from peer: NodeID)
 }
 
-/// Frames to and from the other members.
+/// Sends frames to the other members and receives theirs.
 ///
-/// Each member dials every other and sends on the connections that it dialled; it receives on those
-/// that were dialled by others. So each direction has one connection at most, and either end alone
-/// can tell that it is gone. With TLS both ends verify each other by the peers' authority.
+/// Each member dials every other member. It sends only on the connections that it dialed, and
+/// receives on those that it accepted. Each direction thus has at most one connection, and either
+/// end can detect its loss. With TLS, both ends verify each other against the peer CA.
 package final class PeerTransport: Network {
   let loop: EventLoop
   private(set) var local: NodeID
@@ -27,37 +27,39 @@ package final class PeerTransport: Network {
   let logger: Logger
   var handshakeWarnings = WarningLimiter()
   let channelSettings: ChannelSettings
-  /// Answers the inquiry of somebody who wants to join.
-  var listRoster: () -> MemberList = { MemberList() }
-  /// Runs when a peer says that this member was removed.
-  var onDismissal: () -> Void = {}
-  /// Runs when a peer whose disk is an older copy asks for a successor.
-  var onReplacementWish: (NodeID) -> Void = { _ in }
-  /// Takes the roster of a member that has answered in the place of the one that was dialled.
-  var onRoster: (MemberList) -> Void = { _ in }
-  private let flagged: InitialCluster
+  /// Returns the member list, for the query of a process that is joining.
+  var currentMemberList: () -> MemberList = { MemberList() }
+  /// Called when a peer reports that this member was removed.
+  var onRemoval: () -> Void = {}
+  /// Called when a peer with outdated data requests a new member ID.
+  var onReplacementRequest: (NodeID) -> Void = { _ in }
+  /// Called with the member list of a member that responded instead of the one that was dialed.
+  var onMemberList: (MemberList) -> Void = { _ in }
+  private let initialCluster: InitialCluster
   private let workers: WorkerPool
-  private var dismissed: [NodeID] = []
+  private var removedMembers: [NodeID] = []
   private let acceptSettings: ChannelSettings
   private var outgoing: [NodeID: OutgoingPeer] = [:]
   private var listeners: [TCPListener] = []
-  /// Accepted connections by number, those without a hello included.
+  /// The accepted connections by ID, including those that have not sent a hello.
   private var incoming: [UInt64: IncomingPeer] = [:]
   private var nextIncoming: UInt64 = 1
   private(set) weak var delegate: (any PeerTransportDelegate)?
   private var stallTimer: RepeatingTimer?
 
-  enum Bounds {
-    /// Unsent bytes to one peer; Raft's flow control keeps below it while the peer takes them.
+  enum TransportLimits {
+    /// The limit on unsent bytes to one peer. Raft's flow control stays below it while the peer
+    /// reads.
     static let queueBytesMax = 64 << 20
-    /// Bytes for a peer that has dialled us, while our own connection to it is being made.
-    static let heldBytesMax = 1 << 20
+    /// The limit on bytes buffered for a peer that has connected, while this member is still
+    /// dialing it.
+    static let bufferedBytesMax = 1 << 20
     static let helloTimeout = Duration.seconds(5)
     static let redialFirst = Duration.milliseconds(50)
     static let redialMax = Duration.seconds(1)
-    /// A peer that takes no byte for so long is dialled anew.
-    static let stall = Duration.seconds(5)
-    /// Accepted connections without a hello. Each peer has at most one more.
+    /// The time without read progress after which a peer is redialed.
+    static let stallTimeout = Duration.seconds(5)
+    /// The limit on accepted connections that have not sent a hello.
     static let unidentifiedMax = 48
   }
 
@@ -70,10 +72,10 @@ package final class PeerTransport: Network {
     self.delegate = delegate
     local = configuration.local.id
     cluster = configuration.cluster.id
-    flagged = configuration.cluster
+    initialCluster = configuration.cluster
     self.workers = workers
     (channelSettings, acceptSettings) = try Self.settings(configuration, workers)
-    talk(to: configuration.cluster.roster.members)
+    updatePeers(to: configuration.cluster.memberList.members)
   }
 
   /// Returns the settings of the connections that a member dials, and of those that it accepts.
@@ -84,12 +86,12 @@ package final class PeerTransport: Network {
     var accept = ChannelSettings(workers: workers)
     if let files = configuration.peerTLS {
       var client = TLSSettings.client(
-        files.outgoing ?? files.credentials, trustedFile: files.trustedAuthorities, protocols: [])
+        files.outgoing ?? files.credentials, trustedFile: files.trustedCAs, protocols: [])
       // `--peer-auto-tls` encrypts without authentication, as in etcd.
       if files.generated != nil { client.verification = .none }
       dial.tls = try TLSContext(client.restricted(by: files.policy))
       accept.tls = try TLSContext(
-        .server(files.credentials, trustedFile: files.trustedAuthorities, protocols: []).restricted(
+        .server(files.credentials, trustedFile: files.trustedCAs, protocols: []).restricted(
           by: files.policy))
       dial.allowedPeerNames = configuration.allowedPeerNames
       accept.allowedPeerNames = configuration.allowedPeerNames
@@ -97,18 +99,19 @@ package final class PeerTransport: Network {
     return (dial, accept)
   }
 
-  /// Takes the ids of the data directory in place of those of the flags; before `dialAll`.
-  func assume(_ identity: MemberIdentity) {
+  /// Uses the IDs from the data directory instead of those from the flags. Call it before
+  /// `dialAll`.
+  func setIdentity(_ identity: MemberIdentity) {
     (cluster, local) = (identity.cluster, identity.member)
   }
 
-  /// Dials those who have come, and hangs up on those who have gone.
+  /// Dials added members and disconnects from removed ones.
   func update(_ peers: Peers) {
-    dismissed = peers.dismissed
-    talk(to: peers.members)
+    removedMembers = peers.removed
+    updatePeers(to: peers.members)
   }
 
-  func talk(to members: [Member]) {
+  func updatePeers(to members: [Member]) {
     let others = members.filter { $0.id != local.value && !urls(of: $0).isEmpty }
     for id in outgoing.keys where !others.contains(where: { $0.id == id.value }) {
       outgoing.removeValue(forKey: id)?.close()
@@ -117,8 +120,8 @@ package final class PeerTransport: Network {
     for member in others {
       let id = NodeID(member.id)
       let name = member.name.isEmpty ? id.description : member.name
-      if let known = outgoing[id] {
-        known.update(name: name, urls: urls(of: member))
+      if let existing = outgoing[id] {
+        existing.update(name: name, urls: urls(of: member))
         continue
       }
       outgoing[id] = OutgoingPeer(
@@ -127,11 +130,11 @@ package final class PeerTransport: Network {
     }
   }
 
-  /// The flags' URLs for its name are tried too. So members that all have moved, and cannot commit
-  /// their new addresses, find each other.
+  /// Returns a member's URLs, followed by those that the flags give for its name. This lets members
+  /// find each other when all have moved and cannot commit their new addresses.
   private func urls(of member: Member) -> [MemberURL] {
     let listed = MemberURL.all(of: member)
-    let flags = flagged.member(named: member.name)?.peerURLs ?? []
+    let flags = initialCluster.member(named: member.name)?.peerURLs ?? []
     return listed + flags.filter { !listed.contains($0) }
   }
 
@@ -147,31 +150,31 @@ package final class PeerTransport: Network {
     listeners.append(listener)
   }
 
-  /// Begins to dial the other members.
+  /// Starts dialing the other members.
   package func dialAll() {
     for peer in outgoing.values { peer.dial() }
     stallTimer = loop.scheduleRepeating(every: .seconds(1)) { [self] in
-      for peer in outgoing.values { peer.endIfStalled() }
+      for peer in outgoing.values { peer.closeIfStalled() }
     }
   }
 
-  /// Queues a frame; drops it where the peer takes none, or its queue is full.
+  /// Queues a frame, or drops it if the peer is not connected or its queue is full.
   package func send(_ frame: [Bytes], to peer: NodeID) {
     outgoing[peer]?.send(frame)
   }
 
-  /// Whether a connection to the peer stands, or frames wait for one that is about to.
-  package func takesFrames(for peer: NodeID) -> Bool { outgoing[peer]?.takesFrames ?? false }
+  /// Whether the peer is connected, or frames are being buffered for a connection in progress.
+  package func acceptsFrames(for peer: NodeID) -> Bool { outgoing[peer]?.acceptsFrames ?? false }
 
   func isConnected(to peer: NodeID) -> Bool { outgoing[peer]?.isConnected ?? false }
 
-  /// Peers to whom frames flow.
+  /// The number of peers with an established outgoing connection.
   package var connectedCount: Int { outgoing.values.count { $0.isConnected } }
 
   package func close() {
     stallTimer?.cancel()
     for listener in listeners { listener.close() }
-    // A port is free when its listener's last reference goes.
+    // A port is released only with the last reference to its listener.
     listeners.removeAll()
     for peer in outgoing.values { peer.close() }
     for peer in incoming.values { peer.close() }
@@ -180,17 +183,18 @@ package final class PeerTransport: Network {
   private func accept(
     _ socket: consuming Socket, from address: SocketAddress, settings: ChannelSettings
   ) {
-    // A member sends its hello at once. Closing the oldest keeps idle clients from blocking it.
+    // A member sends its hello immediately. Closing the oldest connection keeps idle clients from
+    // blocking it.
     let unidentified = incoming.filter { $0.value.peer == nil }.keys
-    if unidentified.count >= Bounds.unidentifiedMax, let oldest = unidentified.min() {
+    if unidentified.count >= TransportLimits.unidentifiedMax, let oldest = unidentified.min() {
       incoming.removeValue(forKey: oldest)?.close()
     }
-    let number = nextIncoming
+    let connectionID = nextIncoming
     nextIncoming += 1
     do {
-      let peer = IncomingPeer(number, transport: self)
+      let peer = IncomingPeer(connectionID, transport: self)
       try peer.open(socket, from: address, settings: settings)
-      incoming[number] = peer
+      incoming[connectionID] = peer
     } catch {
       logger.warn("failed to accept a peer connection", ["address": address, "error": "\(error)"])
     }
@@ -198,20 +202,21 @@ package final class PeerTransport: Network {
 
   // MARK: - From incoming connections
 
-  /// The answer to a hello. An accepted peer's older connection is dead, or it would not dial.
-  func judge(_ hello: PeerHello, on number: UInt64) -> PeerHello.Verdict {
-    let verdict = hello.judged(
-      by: local, of: cluster, members: Array(outgoing.keys), dismissed: dismissed)
+  /// Returns the verdict on a hello. Closes an accepted peer's older connection, which must be dead
+  /// if the peer dials again.
+  func evaluate(_ hello: PeerHello, on connectionID: UInt64) -> PeerHello.Verdict {
+    let verdict = hello.evaluate(
+      by: local, of: cluster, members: Array(outgoing.keys), removed: removedMembers)
     if verdict == .accepted {
-      for (other, peer) in incoming where other != number && peer.peer == hello.from {
+      for (other, peer) in incoming where other != connectionID && peer.peer == hello.from {
         peer.close()
       }
-      outgoing[hello.from]?.heard()
+      outgoing[hello.from]?.handleIncomingConnection()
     }
     return verdict
   }
 
-  func ended(_ number: UInt64) {
-    incoming[number] = nil
+  func removeIncoming(_ connectionID: UInt64) {
+    incoming[connectionID] = nil
   }
 }

@@ -3,9 +3,9 @@ import StoreServerCore
 
 /// Reads etcd's `--auto-compaction-mode` and `--auto-compaction-retention`.
 ///
-/// As in etcd a bare number is hours or revisions, by the mode, anything else is one of Go's
-/// durations, and zero is off. Other than etcd, which would take `5m` for 300,000,000,000
-/// revisions, this refuses a duration in mode `revision`, and what is below zero.
+/// As in etcd, a bare number means hours or revisions, depending on the mode. Any other value is a
+/// Go duration, and zero disables compaction. Unlike etcd, which would read `5m` as 300,000,000,000
+/// revisions, this rejects a duration in mode `revision`, and negative values.
 enum CompactionRetention {
   static func policy(
     mode: String, retention text: String
@@ -28,33 +28,33 @@ enum CompactionRetention {
     } else if let duration = Duration(goText: text) {
       retention = duration
     } else {
-      throw .compactionRetention(fault(in: text))
+      throw .compactionRetention(parseError(in: text))
     }
-    guard retention >= .zero else { throw .compactionRetention(.belowZero(text)) }
+    guard retention >= .zero else { throw .compactionRetention(.negative(text)) }
     return retention == .zero ? .off : .periodic(retention: retention)
   }
 
   private static func revisions(_ text: String) throws(ConfigurationError) -> AutoCompactionPolicy {
     guard let count = Int64(text), count >= 0 else {
       let isDuration = Duration(goText: text) != nil
-      throw .compactionRetention(isDuration ? .notRevisions(text) : fault(in: text))
+      throw .compactionRetention(isDuration ? .notRevisions(text) : parseError(in: text))
     }
     return count == 0 ? .off : .revisions(count)
   }
 
-  /// What Go's time.ParseDuration says of a text that is no duration.
-  private static func fault(in text: String) -> ConfigurationError.RetentionFault {
+  /// Returns the error that Go's time.ParseDuration reports for an invalid duration.
+  private static func parseError(in text: String) -> ConfigurationError.RetentionError {
     var rest = Substring(text)
     if let first = rest.first, first == "-" || first == "+" { rest = rest.dropFirst() }
     while let first = rest.first, isDigit(first) || first == "." {
-      let whole = rest.prefix(while: isDigit)
-      rest = rest.dropFirst(whole.count)
+      let integerPart = rest.prefix(while: isDigit)
+      rest = rest.dropFirst(integerPart.count)
       var fraction = Substring()
       if rest.first == "." {
         fraction = rest.dropFirst().prefix(while: isDigit)
         rest = rest.dropFirst(1 + fraction.count)
       }
-      guard !whole.isEmpty || !fraction.isEmpty else { break }
+      guard !integerPart.isEmpty || !fraction.isEmpty else { break }
       let unit = rest.prefix { !isDigit($0) && $0 != "." }
       if unit.isEmpty { return .missingUnit(text) }
       if Duration(goText: "1\(unit)") == nil { return .unknownUnit(String(unit), text) }

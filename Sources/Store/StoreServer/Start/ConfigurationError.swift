@@ -1,18 +1,19 @@
 import Base
 public import StoreServerCore
 
-/// Why a member cannot be started with what it was told.
+/// An invalid member configuration.
 public enum ConfigurationError: Error, Equatable, Sendable {
-  /// What Go's time.ParseDuration finds wrong with a text, and what this store does.
-  public enum RetentionFault: Equatable, Sendable {
+  /// An error in the compaction retention, from Go's time.ParseDuration or from this store's own
+  /// checks.
+  public enum RetentionError: Equatable, Sendable {
     case invalidDuration(String)
     case missingUnit(String)
     case unknownUnit(String, String)
-    case belowZero(String)
+    case negative(String)
     case notRevisions(String)
   }
 
-  case invalidURL(String, MemberURLError.Fault)
+  case invalidURL(String, MemberURLError.Reason)
   /// An element of `--initial-cluster` is not `name=url`.
   case malformedInitialCluster(String)
   case localNameMissing(String)
@@ -29,13 +30,13 @@ public enum ConfigurationError: Error, Equatable, Sendable {
   case unknownClusterState(String)
   case compactionModeUndefined
   case unknownCompactionMode(String)
-  case compactionRetention(RetentionFault)
-  /// A TLS file is named while its partners are not.
+  case compactionRetention(RetentionError)
+  /// A TLS file is set without the other files that it requires.
   case incompleteTLS(missing: String, because: String)
   case plainNodePort(String)
   case file(String, reason: String)
   case noMapping
-  /// A flag, variable or key that can be neither honoured nor safely ignored.
+  /// A flag, variable or key that can be neither honored nor safely ignored.
   case unusable(String, reason: String)
 }
 
@@ -45,11 +46,11 @@ extension MemberURL {
     do throws(MemberURLError) {
       try self.init(parsing: text)
     } catch {
-      throw .invalidURL(error.text, error.fault)
+      throw .invalidURL(error.text, error.reason)
     }
   }
 
-  /// Reads a list as flags hold it, with commas between; sorted by text, as etcd sorts it.
+  /// Parses a comma-separated list of URLs, and sorts it by text as etcd does.
   static func list(_ text: String) throws(ConfigurationError) -> [MemberURL] {
     var urls: [MemberURL] = []
     for part in text.split(byte: ",", omittingEmptySubsequences: false) {
@@ -60,7 +61,7 @@ extension MemberURL {
 }
 
 extension ConfigurationError: CustomStringConvertible {
-  /// etcd's words where etcd has any.
+  /// The error message, in etcd's wording if etcd has the same error.
   public var description: String {
     switch self {
     case .invalidURL(let text, .scheme):
@@ -120,15 +121,15 @@ extension ConfigurationError: CustomStringConvertible {
   }
 }
 
-extension ConfigurationError.RetentionFault: CustomStringConvertible {
-  /// Go's words where Go has any.
+extension ConfigurationError.RetentionError: CustomStringConvertible {
+  /// The error message, in Go's wording if Go has the same error.
   public var description: String {
     switch self {
     case .invalidDuration(let text): "time: invalid duration \"\(text)\""
     case .missingUnit(let text): "time: missing unit in duration \"\(text)\""
     case .unknownUnit(let unit, let text):
       "time: unknown unit \"\(unit)\" in duration \"\(text)\""
-    case .belowZero(let text): "\"\(text)\" is negative"
+    case .negative(let text): "\"\(text)\" is negative"
     case .notRevisions(let text): "\"\(text)\" is not a valid number of revisions"
     }
   }

@@ -2,11 +2,12 @@ import Base
 import JSON
 import Linux
 
-/// What a command line or a configuration file that was written for etcd may hold beside this
-/// store's own flags.
+/// Handles the etcd flags and configuration file keys that this store accepts in addition to its
+/// own.
 public enum EtcdOptions {
-  /// Flags that tune parts which this store does not have, or switch on what it always does.
-  static let moot: KeyValuePairs<String, FlagSet.Kind> = [
+  /// The flags that are ignored, because they tune features that this store lacks or always
+  /// enables.
+  static let ignoredFlags: KeyValuePairs<String, FlagSet.Kind> = [
     "backend-batch-interval": .text, "backend-batch-limit": .text,
     "backend-bbolt-freelist-type": .text, "compaction-batch-limit": .text,
     "compaction-sleep-interval": .text, "enable-pprof": .boolean, "enable-v2": .boolean,
@@ -22,8 +23,8 @@ public enum EtcdOptions {
     "client-transport-security": "", "peer-transport-security": "peer-",
     "socket-options": "socket-",
   ]
-  /// etcd's sample file sets these, for features that stay off without a further key.
-  private static let idleKeys = ["proxy-", "discovery-fallback"]
+  /// Keys that etcd's sample file sets for features that stay disabled without another key.
+  private static let ignoredKeyPrefixes = ["proxy-", "discovery-fallback"]
 
   /// The keys of those sections whose flags have other names.
   private static let renamedKeys = [
@@ -42,9 +43,9 @@ public enum EtcdOptions {
     let given = try StoreConfiguration.flags.parse(arguments, environment: environment)
     let path = given.text("config-file")
     var configuration = try StoreConfiguration(path.isEmpty ? given : values(in: path, and: given))
-    let honoured = AccessOptions.allFlags + ["config-file", "encryption-key-file"]
+    let honored = AccessOptions.allFlags + ["config-file", "encryption-key-file"]
     for flag in StoreConfiguration.flags.flags.map(\.name)
-    where !path.isEmpty && given.isGiven(flag) && !honoured.contains(flag) {
+    where !path.isEmpty && given.isGiven(flag) && !honored.contains(flag) {
       let setting = AccessOptions(values: given).spelling(flag)
       configuration.warnings.append("\(setting) is ignored because --config-file is set")
     }
@@ -73,7 +74,7 @@ public enum EtcdOptions {
     }
   }
 
-  /// Returns the command line that a configuration file stands for.
+  /// Converts a configuration file to command-line arguments.
   static func arguments(in text: Bytes) throws -> [String] {
     let documents = try YAMLDocument.documents(in: YAMLEncoding.utf8(text)).map(\.value)
       .filter { $0 != .null }
@@ -99,7 +100,9 @@ public enum EtcdOptions {
     let text = (value.array ?? [value]).map { $0.string ?? $0.text() }.joined(separator: ",")
     let kind = StoreConfiguration.flags.flags.first { $0.name == name }?.kind
     if ["false", "off"].contains(text) { return kind == .boolean ? ["--\(name)=false"] : [] }
-    if ["", "null"].contains(text) || idleKeys.contains(where: name.hasPrefix) { return [] }
+    if ["", "null"].contains(text) || ignoredKeyPrefixes.contains(where: name.hasPrefix) {
+      return []
+    }
     if name == "self-signed-cert-validity", text == "0" { return [] }
     // The file has durations in nanoseconds.
     return ["--\(name)=\(text)\(kind == .duration && value.string == nil ? "ns" : "")"]

@@ -4,20 +4,20 @@ import JSON
 package import Linux
 import StoreServerCore
 
-/// Reads the file of `--encryption-key-file`: a key on each line, of which the first encrypts and
-/// all decrypt.
+/// Reads the file of `--encryption-key-file`, which has one key per line. The first key encrypts,
+/// and all keys decrypt.
 ///
-/// A key is 32 bytes in base64 or hexadecimal. `none` in the first place stores data in the clear
-/// again. Empty lines, and whatever follows a `#`, are passed over.
+/// A key is 32 bytes in base64 or hexadecimal. If the first key is `none`, new data is stored
+/// unencrypted. Empty lines and comments after `#` are ignored.
 package enum KeyFile {
-  /// What is wrong with a key file. No message repeats a line, since it may be most of a key.
-  package enum Fault: Error, Equatable, Sendable {
+  /// An error in a key file. Messages never quote a line, because it may contain most of a key.
+  package enum Failure: Error, Equatable, Sendable {
     case unreadable(Errno)
     case empty
     case notAKey(line: Int)
   }
 
-  /// An empty path stands for no encryption.
+  /// Reads the keys. An empty path means no encryption.
   static func read(_ path: String) throws(StartError) -> Encryption {
     guard !path.isEmpty else { return Encryption() }
     let content: Bytes
@@ -33,28 +33,28 @@ package enum KeyFile {
     }
   }
 
-  static func encryption(in content: Bytes) throws(Fault) -> Encryption {
+  static func encryption(in content: Bytes) throws(Failure) -> Encryption {
     var keys: [SymmetricKey?] = []
     let lines = text(of: content).split(
       omittingEmptySubsequences: false, whereSeparator: \.isNewline)
-    for (place, line) in lines.enumerated() {
+    for (index, line) in lines.enumerated() {
       let word = String(line.prefix { $0 != "#" }.filter { !$0.isWhitespace })
       if word.isEmpty { continue }
       let key = [Hex.decode(word), Base64.decode(word)].compactMap { $0.flatMap(SymmetricKey.init) }
-      guard !key.isEmpty || word == "none" else { throw .notAKey(line: place + 1) }
+      guard !key.isEmpty || word == "none" else { throw .notAKey(line: index + 1) }
       keys.append(key.first)
     }
     guard let current = keys.first else { throw .empty }
-    return Encryption(current: current, former: keys.dropFirst().compactMap { $0 })
+    return Encryption(current: current, previous: keys.dropFirst().compactMap { $0 })
   }
 
-  /// Editors of Windows write marks of the byte order, and UTF-16.
+  /// Decodes the file. Windows editors may write a byte order mark or UTF-16.
   private static func text(of content: Bytes) -> String {
     (try? String(YAMLEncoding.utf8(content).text.drop { $0 == "\u{FEFF}" })) ?? content.text
   }
 }
 
-extension KeyFile.Fault: CustomStringConvertible {
+extension KeyFile.Failure: CustomStringConvertible {
   package var description: String {
     let advice =
       "Each key is one line of 32 base64-encoded bytes. Generate one with: openssl rand "

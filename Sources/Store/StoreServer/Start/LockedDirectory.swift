@@ -1,15 +1,15 @@
 import Linux
 
-/// Keeps a data directory locked while it lives.
+/// Holds a lock on a data directory until it is deallocated.
 final class LockedDirectory {
   private let descriptor: FileDescriptor
 
-  /// Makes the directory where it is missing.
+  /// Locks the directory, and creates it if it does not exist.
   init(_ path: String) throws(StartError) {
     let isFree: Bool
     do throws(Errno) {
-      try Files.makeFolders(path, mode: 0o700)
-      descriptor = try Files.open(path, [.read, .folder])
+      try Files.makeDirectories(path, mode: 0o700)
+      descriptor = try Files.open(path, [.read, .directory])
       isFree = try descriptor.tryLock()
     } catch {
       throw .dataDirectory(path, error)

@@ -8,47 +8,47 @@ public struct StoreConfiguration: Equatable, Sendable {
   let wal: WALDirectory
   public let listenClientURLs: [MemberURL]
   public let listenPeerURLs: [MemberURL]
-  /// The port for nodes, where every client has the role `node`, whatever its certificate says.
+  /// The URLs for nodes, where every client has the role `node`, regardless of its certificate.
   public let listenNodeURLs: [MemberURL]
-  /// Plain HTTP with health and metrics only.
+  /// The URLs that serve only health checks and metrics.
   public let listenMetricsURLs: [MemberURL]
   public let advertiseClientURLs: [MemberURL]
   public let cluster: InitialCluster
   public let local: InitialCluster.Member
-  /// False: `--initial-cluster-state existing`, which restarts a member or joins a cluster.
+  /// False for `--initial-cluster-state existing`, which restarts a member or joins a cluster.
   public let mayBootstrap: Bool
   public let forcesNewCluster: Bool
   public let learnersMax: Int
-  /// The flags of etcd that were given and have no effect here.
-  public let mootFlags: [String]
+  /// The etcd flags that were given and have no effect on this store.
+  public let ignoredFlags: [String]
   /// Messages about other settings that have no effect, for the log.
   public internal(set) var warnings: [String]
   public let clusterToken: String
-  /// One tick of Raft.
+  /// The duration of one Raft tick.
   public let heartbeatInterval: Duration
-  /// 5 at least.
+  /// The election timeout in ticks, at least 5.
   public let electionTicks: Int
   public let clientTLS: TLSFiles?
   public let peerTLS: TLSFiles?
   /// The CNs that members' certificates may have; empty allows all.
   public let allowedPeerNames: [String]
   public let nodeTLS: TLSFiles?
-  /// nil: no limit.
+  /// The storage quota, or nil for no limit.
   public let quotaBytes: UInt64?
   public let autoCompaction: AutoCompactionPolicy
   let integrity: IntegrityOptions
   let gateway: GatewayOptions
   let auth: AuthOptions
   public let transactionOperationsMax: Int
-  /// Of one request's encoding.
+  /// The maximum size of an encoded request.
   public let requestBytesMax: Int
   public let streamsPerConnectionMax: Int
   public let watchProgressInterval: Duration
-  /// A JSON document that a new cluster's certificate roles are read from.
+  /// The JSON file with a new cluster's certificate roles.
   public let certificateRolesFile: String?
-  /// The path of `--encryption-key-file`, which is empty where none is given.
+  /// The path of `--encryption-key-file`, or empty if it is not set.
   public let encryptionKeyFile: String
-  let log: LogOptions
+  let log: StoreLogOptions
   let keepAlive: KeepAlive
   /// A step that applies commands and takes longer than this is logged and counted.
   let slowApplyThreshold: Duration
@@ -72,14 +72,14 @@ public struct StoreConfiguration: Equatable, Sendable {
   /// The etcd version that the store reports to clients.
   public static var etcdVersion: String { MemberConfiguration.etcdVersion }
 
-  /// How long a request may wait for its answer: etcd's 5 s and two election time-outs.
+  /// The request timeout: as in etcd, 5 s plus two election timeouts.
   public var requestTimeout: Duration { .seconds(5) + heartbeatInterval * electionTicks * 2 }
 }
 
 // MARK: - Flags
 
 extension StoreConfiguration {
-  /// etcd's names and defaults, where this store has what they set.
+  /// The flags of `keelson store serve`, with etcd's names and defaults.
   public static let flags: FlagSet = {
     var flags = FlagSet(command: "keelson store serve", environmentPrefixes: ["ETCD_"])
     declareMember(&flags)
@@ -90,8 +90,8 @@ extension StoreConfiguration {
     declareSecurity(&flags)
     TLSFiles.declare(&flags)
     AccessOptions.declare(&flags)
-    LogOptions.declare(&flags)
-    for (name, kind) in EtcdOptions.moot {
+    StoreLogOptions.declare(&flags)
+    for (name, kind) in EtcdOptions.ignoredFlags {
       flags.declare(name, kind, help: "accepted for etcd compatibility; has no effect")
     }
     UnsupportedOptions.declare(&flags)
@@ -165,8 +165,8 @@ extension StoreConfiguration {
       help: "timeout for the response to a keepalive ping")
   }
 
-  /// Declares the flags that `founding` reads.
-  static func declareFounding(_ flags: inout FlagSet) {
+  /// Declares the flags that `initialCluster` reads.
+  static func declareInitialCluster(_ flags: inout FlagSet) {
     flags.declare(
       "name", .text, default: "default", help: "name of this member, as listed in --initial-cluster"
     )
@@ -183,7 +183,7 @@ extension StoreConfiguration {
   }
 
   private static func declareClustering(_ flags: inout FlagSet) {
-    declareFounding(&flags)
+    declareInitialCluster(&flags)
     flags.declare(
       "advertise-client-urls", .text, default: "http://localhost:2379",
       help: "comma-separated URLs that clients use to reach this member")
@@ -249,26 +249,26 @@ extension StoreConfiguration {
 extension StoreConfiguration {
   /// Reads a member's command line.
   ///
-  /// - Throws: `ConfigurationError` in etcd's words, where the values do not go together.
+  /// - Throws: `ConfigurationError` if the values are invalid or conflict.
   public init(_ values: FlagValues) throws(ConfigurationError) {
     if let operand = values.operands.first { throw .notAFlag(operand) }
     name = values.text("name")
     dataDirectory = Self.dataDirectory(values)
 
     (listenClientURLs, listenMetricsURLs) = try Self.clientAndMetricsURLs(values)
-    listenPeerURLs = try Self.bindable(values.text("listen-peer-urls"))
-    listenNodeURLs = try Self.bindable(ifSet: values.text("listen-node-urls"))
+    listenPeerURLs = try Self.listenURLs(values.text("listen-peer-urls"))
+    listenNodeURLs = try Self.listenURLs(ifSet: values.text("listen-node-urls"))
     if values.isGiven("listen-client-urls"), !values.isGiven("advertise-client-urls") {
       throw .advertiseClientURLsRequired
     }
     advertiseClientURLs = try MemberURL.list(values.text("advertise-client-urls"))
 
     clusterToken = values.text("initial-cluster-token")
-    (cluster, local) = try Self.founding(values)
+    (cluster, local) = try Self.initialCluster(values)
     mayBootstrap = try Self.mayBootstrap(values.text("initial-cluster-state"))
     forcesNewCluster = values.boolean("force-new-cluster")
     learnersMax = try Self.nonNegative("max-learners", values)
-    mootFlags = EtcdOptions.moot.map(\.key).filter(values.isGiven)
+    ignoredFlags = EtcdOptions.ignoredFlags.map(\.key).filter(values.isGiven)
 
     (heartbeatInterval, electionTicks) = try Self.timing(values)
     clientTLS = try TLSFiles(
@@ -303,7 +303,7 @@ extension StoreConfiguration {
     let roles = values.text("certificate-roles")
     certificateRolesFile = roles.isEmpty ? nil : roles
     encryptionKeyFile = values.text("encryption-key-file")
-    log = try LogOptions(values)
+    log = try StoreLogOptions(values)
     keepAlive = KeepAlive(values)
     slowApplyThreshold = Self.duration("warning-apply-duration", values)
   }
@@ -335,7 +335,7 @@ extension StoreConfiguration {
   private static func clientAndMetricsURLs(
     _ values: FlagValues
   ) throws(ConfigurationError) -> (clients: [MemberURL], metrics: [MemberURL]) {
-    let clients = try bindable(values.text("listen-client-urls"))
+    let clients = try listenURLs(values.text("listen-client-urls"))
     for url in clients where url.isSecure && url.port != 0 {
       if clients.contains(where: { !$0.isSecure && ($0.host, $0.port) == (url.host, url.port) }) {
         throw .unusable(
@@ -343,8 +343,8 @@ extension StoreConfiguration {
           reason: "port \(url.port) cannot serve both http and https; give each its own port")
       }
     }
-    let metrics = try bindable(ifSet: values.text("listen-metrics-urls"))
-    let http = try bindable(ifSet: values.text("listen-client-http-urls"))
+    let metrics = try listenURLs(ifSet: values.text("listen-metrics-urls"))
+    let http = try listenURLs(ifSet: values.text("listen-client-http-urls"))
     // Without the gateway, etcd gives no access to keys at the HTTP URLs.
     let servesKeys = values.boolean("enable-grpc-gateway")
     return servesKeys ? (clients + http, metrics) : (clients, metrics + http)
@@ -359,20 +359,22 @@ extension StoreConfiguration {
     values.text("data-dir").isEmpty ? "\(values.text("name")).etcd" : values.text("data-dir")
   }
 
-  /// Reads the members that a cluster begins with, and which of them this one is.
-  static func founding(
+  /// Returns the initial members of the cluster, and this member's entry among them.
+  static func initialCluster(
     _ values: FlagValues
   ) throws(ConfigurationError) -> (InitialCluster, InitialCluster.Member) {
     let advertised = try MemberURL.list(values.text("initial-advertise-peer-urls"))
-    let alone = advertised.map { "\(values.text("name"))=\($0)" }.joined(separator: ",")
+    let singleMember = advertised.map { "\(values.text("name"))=\($0)" }.joined(separator: ",")
     let members = values.text("initial-cluster")
     let cluster = try InitialCluster(
-      parsing: members.isEmpty ? alone : members, token: values.text("initial-cluster-token"))
+      parsing: members.isEmpty ? singleMember : members, token: values.text("initial-cluster-token")
+    )
     return (cluster, try cluster.member(named: values.text("name"), advertising: advertised))
   }
 
-  /// Listeners take an address or `localhost`; a name could change where a member listens.
-  private static func bindable(_ text: String) throws(ConfigurationError) -> [MemberURL] {
+  /// Parses listen URLs, which need an IP address or `localhost`, because a DNS change could move
+  /// the listener.
+  private static func listenURLs(_ text: String) throws(ConfigurationError) -> [MemberURL] {
     let urls = try MemberURL.list(text)
     for url in urls where url.host != "localhost" && url.socketPath == nil {
       let isAddress =
@@ -384,8 +386,8 @@ extension StoreConfiguration {
     return urls
   }
 
-  private static func bindable(ifSet text: String) throws(ConfigurationError) -> [MemberURL] {
-    text.isEmpty ? [] : try bindable(text)
+  private static func listenURLs(ifSet text: String) throws(ConfigurationError) -> [MemberURL] {
+    text.isEmpty ? [] : try listenURLs(text)
   }
 
   private static func mayBootstrap(_ state: String) throws(ConfigurationError) -> Bool {
@@ -402,7 +404,7 @@ extension StoreConfiguration {
     let heartbeat = Int64(try positive("heartbeat-interval", values))
     let election = Int64(try positive("election-timeout", values))
     if election >= 50_000 { throw .electionTooLong(electionMilliseconds: election) }
-    // Divided, not multiplied: the number comes from the user.
+    // Divide instead of multiplying, because user input could overflow.
     if election / 5 < heartbeat {
       throw .electionTooShort(
         electionMilliseconds: election, heartbeatMilliseconds: heartbeat)
@@ -426,7 +428,7 @@ extension StoreConfiguration {
     return Int(clamping: value)
   }
 
-  /// A node is known by its certificate alone, so its port cannot do without one.
+  /// Reads the TLS settings of the node port, which requires client certificates to identify nodes.
   private static func nodeTLS(
     _ values: FlagValues, urls: [MemberURL]
   ) throws(ConfigurationError) -> TLSFiles? {

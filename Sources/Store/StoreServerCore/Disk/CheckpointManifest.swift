@@ -3,19 +3,21 @@ import KVStore
 import Raft
 import WAL
 
-/// A checkpoint's small part: what the state is made of, and where in the log it stands. The same
-/// bytes travel to a peer that needs a snapshot.
+/// The manifest of a checkpoint, which lists its segments and its position in the log. It is also
+/// sent to a peer that needs a snapshot.
 ///
-/// Little-endian: magic `KEELCHK\n`, version u32, CRC-32C u32 of the rest; last entry's term and
-/// index u64; the log's durable end (generation, offset u64; zero in a peer's); the configuration
-/// behind its length (varint); the key space's manifest behind its length.
+/// The format is little-endian: magic `KEELCHK\n`, version u32, CRC-32C u32 of the rest; the last
+/// entry's term and index (u64 each); the log's durable end (generation and offset, u64 each; zero
+/// when sent to a peer); then the configuration and the key space's manifest, each prefixed with
+/// its length (varint).
 struct CheckpointManifest: Equatable {
   static let file: FilePath = "checkpoint/manifest"
-  static let fileNew: FilePath = "checkpoint/manifest.new"
+  static let temporaryFile: FilePath = "checkpoint/manifest.new"
 
   var snapshot: SnapshotMetadata
-  /// The log was durable up to here when this was written: it must reach so far when it is read.
-  var floor: WALPosition
+  /// The durable end of the log when this manifest was written. Recovery must find at least that
+  /// much.
+  var durableFloor: WALPosition
   /// The key space's own manifest, which names its segments.
   var state: Bytes
 
@@ -33,8 +35,8 @@ struct CheckpointManifest: Equatable {
     buffer.write(littleEndian: UInt32(0))
     buffer.write(littleEndian: snapshot.last.term.value)
     buffer.write(littleEndian: snapshot.last.index.value)
-    buffer.write(littleEndian: floor.generation)
-    buffer.write(littleEndian: floor.offset)
+    buffer.write(littleEndian: durableFloor.generation)
+    buffer.write(littleEndian: durableFloor.offset)
     buffer.write(prefixed: snapshot.configuration.encoded())
     buffer.write(prefixed: state)
     buffer.patch(littleEndian: buffer.checksum(of: 16..<buffer.count), at: 12)
@@ -46,9 +48,9 @@ struct CheckpointManifest: Equatable {
     case damaged(offset: Int)
   }
 
-  init(snapshot: SnapshotMetadata, floor: WALPosition, state: Bytes) {
+  init(snapshot: SnapshotMetadata, durableFloor: WALPosition, state: Bytes) {
     self.snapshot = snapshot
-    self.floor = floor
+    self.durableFloor = durableFloor
     self.state = state
   }
 
@@ -63,7 +65,7 @@ struct CheckpointManifest: Equatable {
       version = try reader.readInteger(littleEndian: UInt32.self)
       let checksum = try reader.readInteger(littleEndian: UInt32.self)
       if version == Self.version, CRC32C.checksum(bytes.dropFirst(16)) == checksum,
-        let manifest = try Self.body(&reader)
+        let manifest = try Self.decodeBody(&reader)
       {
         self = manifest
         return
@@ -75,13 +77,12 @@ struct CheckpointManifest: Equatable {
     throw .damaged(offset: reader.offset)
   }
 
-  private static func body(
+  private static func decodeBody(
     _ reader: inout ByteReader
   ) throws(ByteReaderError) -> CheckpointManifest? {
     let term = Term(try reader.readInteger(littleEndian: UInt64.self))
     let index = LogIndex(try reader.readInteger(littleEndian: UInt64.self))
-    // No cluster lives to reach 2^62 (as in Raft's messages): arithmetic on these does not
-    // overflow.
+    // As in Raft messages, values are limited to 2^62 so that arithmetic cannot overflow.
     guard term.value < 1 << 62, index.value < 1 << 62 else { return nil }
     let generation = try reader.readInteger(littleEndian: UInt64.self)
     let offset = try reader.readInteger(littleEndian: UInt64.self)
@@ -93,6 +94,6 @@ struct CheckpointManifest: Equatable {
     return CheckpointManifest(
       snapshot: SnapshotMetadata(
         last: EntryID(term: term, index: index), configuration: configuration),
-      floor: WALPosition(generation: generation, offset: offset), state: state)
+      durableFloor: WALPosition(generation: generation, offset: offset), state: state)
   }
 }

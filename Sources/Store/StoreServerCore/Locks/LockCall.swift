@@ -14,11 +14,11 @@ import KVStore
 /// ```
 struct LockCall {
   enum Phase: Equatable {
-    /// A lease is being granted, because the client named none.
+    /// A lease is being granted, because the client specified none.
     case granting
     /// The contender's key is being created.
     case joining
-    /// A read of the queue waits for its turn.
+    /// A read of the lock's keys is queued.
     case checking
     /// A watch waits for the deletion of the preceding key.
     case waiting
@@ -37,8 +37,8 @@ struct LockCall {
   /// A candidate's value; nil for a lock.
   var value: Bytes?
   /// The create revision of the contender's key, once it is known.
-  var created: Int64?
-  /// The client is gone, and a write of this call is still pending.
+  var createRevision: Int64?
+  /// Whether the client has disconnected while a write of this call is still pending.
   var isAbandoned = false
 
   /// The TTL of a lease that is granted for a call, as in etcd.
@@ -55,5 +55,5 @@ extension EtcdStatus {
 
   /// The status as these services report it. etcd uses the code Unknown for every error.
   /// Unavailable is kept, so that clients try another member.
-  var ofLockService: EtcdStatus { code == 14 ? self : EtcdStatus(code: 2, text: text) }
+  var forLockService: EtcdStatus { code == 14 ? self : EtcdStatus(code: 2, text: text) }
 }

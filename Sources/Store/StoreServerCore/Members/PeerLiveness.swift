@@ -1,26 +1,27 @@
 import Base
 import Raft
 
-/// Which peers a leader hears from.
+/// Tracks which peers are responding to the leader.
 struct PeerLiveness {
-  /// Raft forgets this at each check of its quorum. Looked up only.
-  private var heard: [NodeID: Instant] = [:]
-  /// Their connections broke, and nothing has come from them since.
-  private var lost: [NodeID] = []
+  /// When each peer was last active. Raft resets its own flag at each quorum check. Never iterated.
+  private var lastActive: [NodeID: Instant] = [:]
+  /// The peers whose connections broke, and that have sent nothing since.
+  private var disconnectedPeers: [NodeID] = []
 
-  mutating func note(_ progress: [PeerProgress], at now: Instant) {
-    for peer in progress where peer.isActive { heard[peer.id] = now }
+  mutating func update(_ progress: [PeerProgress], at now: Instant) {
+    for peer in progress where peer.isActive { lastActive[peer.id] = now }
   }
 
   mutating func disconnected(_ peer: NodeID) {
-    if !lost.contains(peer) { lost.append(peer) }
+    if !disconnectedPeers.contains(peer) { disconnectedPeers.append(peer) }
   }
 
   mutating func received(from peer: NodeID) {
-    if !lost.isEmpty { lost.removeAll { $0 == peer } }
+    if !disconnectedPeers.isEmpty { disconnectedPeers.removeAll { $0 == peer } }
   }
 
   func isAlive(_ peer: PeerProgress, since: Instant) -> Bool {
-    !lost.contains(peer.id) && (peer.isActive || heard[peer.id].map { $0 >= since } ?? false)
+    !disconnectedPeers.contains(peer.id)
+      && (peer.isActive || lastActive[peer.id].map { $0 >= since } ?? false)
   }
 }

@@ -4,23 +4,26 @@ import KVStore
 import Protobuf
 import Raft
 
-/// The calls that change members: MemberAdd, MemberRemove, MemberUpdate, MemberPromote, MoveLeader.
+/// The methods that change the membership: MemberAdd, MemberRemove, MemberUpdate, MemberPromote and
+/// MoveLeader.
 extension StoreMember {
-  mutating func takeMemberChange(
+  mutating func handleMemberChange(
     _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     try keySpace.authorize(.administrator, identity)
-    let change = try change(askedBy: method, body)
+    let change = try decodeChange(requestedBy: method, body)
     let needsURLs = change.action == .add || change.action == .update
     if needsURLs, !MemberURL.areValid(change.member.peerURLs) {
       return reply.items.append(.end(origin, .invalidMemberURLs))
     }
-    guard isUnderstood(change) else { return reply.items.append(.end(origin, .notCapable)) }
+    guard isSupportedByAllMembers(change) else {
+      return reply.items.append(.end(origin, .notCapable))
+    }
     propose(.memberChange, change.encoded, identity, for: .memberChange(origin, change))
   }
 
-  private mutating func change(
-    askedBy method: Method, _ body: Bytes
+  private mutating func decodeChange(
+    requestedBy method: Method, _ body: Bytes
   ) throws(KVError) -> MemberChange {
     var member = Member()
     if method == .memberAdd {
@@ -30,7 +33,7 @@ extension StoreMember {
       member.isLearner = request.isLearner
       return MemberChange(.add, member)
     }
-    // The requests to remove and to promote are one to update without its URLs.
+    // Remove and promote requests are encoded like an update request without URLs.
     let request: MemberUpdateRequest = try RequestCheck.decode(body)
     member.id = request.id
     if method == .memberUpdate { member.peerURLs = request.peerURLs.sorted() }
@@ -39,33 +42,37 @@ extension StoreMember {
     return MemberChange(action, member)
   }
 
-  /// Whether every member that has to read the change knows its format. One that is being removed
-  /// need not, unless it leads: its disk may have been lost before the upgrade.
-  func isUnderstood(_ change: MemberChange) -> Bool {
-    let needed = change.action == .replace ? Promises.format : Command.Kind.memberChange.format
+  /// Whether every member that must apply the change supports its format. A member that is being
+  /// removed is exempt unless it is the leader, because its disk may have been lost before the
+  /// upgrade.
+  func isSupportedByAllMembers(_ change: MemberChange) -> Bool {
+    let needed =
+      change.action == .replace ? RollbackDetector.format : KVCommand.Kind.memberChange.format
     let isLeaving = change.action == .remove || change.action == .replace
-    return listedRoster.members.map { NodeID($0.id) }.allSatisfy { id in
+    return reportedMemberList.members.map { NodeID($0.id) }.allSatisfy { id in
       (isLeaving && id == change.id && id != raft.leader) || format(of: id) >= needed
     }
   }
 
-  /// Returns the command, with this leader's verdict if it changes members; nil for one that must
-  /// not enter the log.
-  func vetted(_ command: Command) -> Command? {
+  /// Returns the command, with the leader's verdict if it is a membership change. Returns nil if it
+  /// must not enter the log.
+  func validated(_ command: KVCommand) -> KVCommand? {
     guard command.kind == .memberChange else {
-      return command.kind.format == 1 || isUnderstood(command.kind) ? command : nil
+      return command.kind.format == 1 || isSupportedByAllMembers(command.kind) ? command : nil
     }
     guard var change = try? MemberChange(decoding: command.body) else { return nil }
-    // A member was started with an older program since the origin looked.
-    guard isUnderstood(change) else { return nil }
-    let (vetting, asked) = (vetting, change)
-    change.verdict = Result { () throws(MemberRefusal) in try vetting.roster(after: asked) }
-    var vetted = command
-    vetted.body = change.encoded
-    return vetted
+    // A member may have restarted with an older release since the origin checked.
+    guard isSupportedByAllMembers(change) else { return nil }
+    let (validator, requested) = (validator, change)
+    change.decision = Result { () throws(MemberChangeError) in
+      try validator.memberList(after: requested)
+    }
+    var validated = command
+    validated.body = change.encoded
+    return validated
   }
 
-  mutating func takeMoveLeader(
+  mutating func handleMoveLeader(
     _ origin: RequestOrigin, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     try keySpace.authorize(.administrator, identity)
@@ -74,35 +81,37 @@ extension StoreMember {
     guard raft.configuration.voters.contains(target) else {
       return reply.items.append(.end(origin, .badLeaderTransferee))
     }
-    advance(.transferLeadership(to: target))
-    wait(for: .leader(target), toAnswer: origin)
+    stepRaft(.transferLeadership(to: target))
+    wait(for: .leader(target), respondingTo: origin)
   }
 
-  // MARK: - Answers
+  // MARK: - Responses
 
-  mutating func wait(for goal: AwaitedChange.Goal, toAnswer origin: RequestOrigin) {
+  mutating func wait(for goal: PendingMembershipChange.Goal, respondingTo origin: RequestOrigin) {
     let deadline = requestDeadline
-    membership.awaited.append(AwaitedChange(origin: origin, goal: goal, deadline: deadline))
+    membership.pendingChanges.append(
+      PendingMembershipChange(origin: origin, goal: goal, deadline: deadline))
   }
 
-  mutating func answerAwaitedChanges() {
-    let all = membership.awaited
-    membership.awaited = []
-    for awaited in all {
-      if isReached(awaited.goal) {
+  mutating func respondToPendingChanges() {
+    let all = membership.pendingChanges
+    membership.pendingChanges = []
+    for pendingChange in all {
+      if isReached(pendingChange.goal) {
         let start = reply.buffer.count
-        reply.buffer.write(response(to: awaited.goal))
-        reply.items.append(.answer(awaited.origin, bytes: start..<reply.buffer.count))
-      } else if awaited.deadline <= now.instant {
-        reply.items.append(.end(awaited.origin, .timedOut))
+        reply.buffer.write(response(to: pendingChange.goal))
+        reply.items.append(.response(pendingChange.origin, bytes: start..<reply.buffer.count))
+      } else if pendingChange.deadline <= now.instant {
+        reply.items.append(.end(pendingChange.origin, .timedOut))
       } else {
-        membership.awaited.append(awaited)
+        membership.pendingChanges.append(pendingChange)
       }
     }
   }
 
-  /// Whoever was answered may switch a removed member off, and count on a promoted one's vote.
-  private func isReached(_ goal: AwaitedChange.Goal) -> Bool {
+  /// Whether the change has taken effect. After the response, the client may shut down a removed
+  /// member or rely on a promoted member's vote.
+  private func isReached(_ goal: PendingMembershipChange.Goal) -> Bool {
     let applied = membership.configuration
     switch goal {
     case .leader(let id): return raft.leader == id
@@ -111,17 +120,17 @@ extension StoreMember {
       case .add, .update: return true
       case .promote: return applied.voters.contains(change.id) && !applied.isJoint
       case .remove, .replace:
-        let isOwnEnd = change.id == configuration.id && membership.isDismissed
-        return isOwnEnd || !applied.members.contains(change.id)
+        let isOwnRemoval = change.id == configuration.id && membership.isRemoved
+        return isOwnRemoval || !applied.members.contains(change.id)
       }
     }
   }
 
-  private func response(to goal: AwaitedChange.Goal) -> Bytes {
-    // etcd's answer to MoveLeader is empty, without even a header.
+  private func response(to goal: PendingMembershipChange.Goal) -> Bytes {
+    // etcd's response to MoveLeader is empty, without even a header.
     guard case .change(let change) = goal else { return MoveLeaderResponse().encoded }
     let list = memberListResponse
-    // The answers to the other three calls have the fields of MemberList's.
+    // The responses to remove, update and promote have the same fields as that of MemberList.
     guard change.action == .add else { return list.encoded }
     var response = MemberAddResponse()
     (response.header, response.member, response.members) = (
@@ -130,10 +139,10 @@ extension StoreMember {
     return response.encoded
   }
 
-  /// etcd: the header's revision is 0 where no key is touched.
+  /// The response to MemberList. As in etcd, the header's revision is 0 because no key is accessed.
   var memberListResponse: MemberListResponse {
     var header = header
     header.revision = 0
-    return MemberListResponse(header: header, members: listedRoster.members)
+    return MemberListResponse(header: header, members: reportedMemberList.members)
   }
 }

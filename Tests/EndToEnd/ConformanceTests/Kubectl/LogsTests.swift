@@ -6,7 +6,7 @@ import Testing
 
 extension Conformance {
   /// `kubectl logs` with every option, against pods that are real processes.
-  @Suite struct `Logs by stock kubectl` {
+  @Suite struct `Logs with upstream kubectl` {
     private static let pods = """
       apiVersion: v1
       kind: Pod
@@ -47,12 +47,13 @@ extension Conformance {
         - {name: main, image: none, command: [sh, -c], args: ['seq 1 100000']}
       """
 
-    /// A cluster with these pods, all begun, and a shell with the newest kubectl.
+    /// Runs `body` with a cluster in which these pods have started, and a shell with the newest
+    /// kubectl.
     private func withPods(_ body: (KubectlShell, UpCluster) async throws -> Void) async throws {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up", "--members", "1"])
         let shell = try await KubectlShell(try .newest(), of: cluster.path)
-        let applied = try await cluster.administer(["apply", "-f", "-"], input: Self.pods)
+        let applied = try await cluster.runObjectCommand(["apply", "-f", "-"], input: Self.pods)
         #expect(applied.status == 0, "\(applied)")
         try await eventually("the pods have written", within: .seconds(30)) { () -> Bool? in
           for (pod, last) in [("two -c a", "three\n"), ("large", "100000\n"), ("two -c b", "b\n")] {
@@ -65,7 +66,7 @@ extension Conformance {
       }
     }
 
-    @Test func `every option does what it does under Kubernetes`() async throws {
+    @Test func `every option of kubectl logs behaves as in Kubernetes`() async throws {
       try await withPods { shell, _ in
         let cases: [(options: String, output: String)] = [
           ("two -c a", "one\ntwo\nthree\n"),
@@ -84,8 +85,8 @@ extension Conformance {
           #expect(outcome.output == output, "kubectl logs \(options): \(outcome)")
           #expect(outcome.status == 0, "kubectl logs \(options): \(outcome)")
         }
-        // Without --follow kubectl reads one container after the other, in the order of a Go map:
-        // any order is right, and each container's lines stay together.
+        // Without --follow, kubectl reads the containers one at a time in Go map order. Any order
+        // is valid, but each container's lines stay together.
         let several: [(options: String, containers: [String])] = [
           ("two --all-containers", ["one\ntwo\nthree\n", "of b\n"]),
           (
@@ -116,7 +117,7 @@ extension Conformance {
       }
     }
 
-    @Test func `what cannot be had is said in Kubernetes' words`() async throws {
+    @Test func `unavailable logs produce the same error messages as in Kubernetes`() async throws {
       try await withPods { shell, cluster in
         let cases = [
           (
@@ -140,13 +141,13 @@ extension Conformance {
           raw.errors
             == "Error from server (BadRequest): a container name must be specified for pod two, "
             + "choose one of: [a b]\n", "\(raw)")
-        // An agent that is away: the API server says whom it could not reach.
-        let supervisor = try #require(try cluster.named()["supervise"])
+        // If the agent is down, the API server reports which agent it could not reach.
+        let supervisor = try #require(try cluster.processesByName()["supervise"])
         try Process(pid: supervisor.pid).signal(.stop)
-        let agent = try #require(try cluster.named()["n1"])
+        let agent = try #require(try cluster.processesByName()["n1"])
         try Process(pid: agent.pid).signal(.kill)
         try await eventually("the agent is gone") {
-          try agent.isAlive(boot: HostIdentity.boot()) ? nil : true
+          try agent.isAlive(boot: HostIdentity.bootID()) ? nil : true
         }
         let away = try await shell.run("kubectl -n default logs two -c a")
         #expect(away.status == 1, "\(away)")
@@ -156,12 +157,14 @@ extension Conformance {
       }
     }
 
-    @Test func `follow as they are written, and end with the container`() async throws {
+    @Test func `followed logs stream as they are written, and end when the container exits`()
+      async throws
+    {
       try await withPods { shell, _ in
         let steps = try await shell.run("kubectl -n default logs -f steps")
         #expect(
           steps.output == (1...6).map { "step \($0)\n" }.joined() && steps.status == 0, "\(steps)")
-        // Over its end and its restart, after which there is a log of before.
+        // After the container exits and restarts, a previous log exists.
         let before = "kubectl -n default logs crash --previous"
         try await eventually("the container has crashed", within: .seconds(20)) {
           try await shell.run(before).output == "begun\n" ? true : nil

@@ -3,43 +3,45 @@ import JSON
 import KubeClientCore
 import Objects
 
-/// A Rollout and the Deployment of the same name. The user makes either, and it owns the other.
+/// A Rollout and the Deployment of the same name. The user creates one of them, which then owns the
+/// other.
 ///
-/// So there is one mechanism for both: the Deployment has the pods and the strategy, and the
-/// Rollout's status has the progress, out of the reach of `kubectl replace` and `rollout undo`.
+/// Both cases use one mechanism: the Deployment has the pods and the strategy, and the Rollout's
+/// status has the progress, where `kubectl replace` and `rollout undo` cannot change it.
 struct RolloutPair {
   let rollout: JSONValue
   let deployment: JSONValue?
-  /// The progress as it is stored. Effects follow only from this, so none runs ahead of a crash.
-  let progress: Progress?
-  /// This is nil while there is no Deployment that the Rollout can steer.
+  /// The stored progress. Effects depend only on stored state, so that a crash cannot lose the
+  /// reason for an effect.
+  let progress: RolloutProgress?
+  /// The Deployment's state, or nil while there is no Deployment that the Rollout can control.
   private(set) var workload: RolloutTarget?
 
-  /// This annotation of a Deployment says which generation of its Rollout it was made from.
+  /// The Deployment annotation with the generation of the Rollout from which it was generated.
   private static let generationAnnotation = "keelson.dev/rollout-generation"
 
   /// Returns nil unless the Rollout exists and is not being deleted.
-  init?(named name: String, in namespace: String, _ cache: ObjectCache) {
+  init?(named name: String, in namespace: String, _ cache: ControllerCache) {
     guard let rollout = cache.object(of: .rollouts, named: name, in: namespace),
       !rollout.isBeingDeleted
     else { return nil }
     self.rollout = rollout
     deployment = cache.object(of: .deployments, named: name, in: namespace)
-    progress = rollout["status"].flatMap(Progress.init(status:))
-    guard let deployment, obstacle == nil else { return }
+    progress = rollout["status"].flatMap(RolloutProgress.init(status:))
+    guard let deployment, blocker == nil else { return }
     workload = RolloutTarget(
       deployment, sets: cache.objects(of: .replicaSets, controlledBy: deployment))
     if isDeploymentStale { workload?.target = nil }
   }
 
-  /// Returns whether the Rollout was made for an annotated Deployment.
+  /// Whether the Rollout was generated for an annotated Deployment.
   var isGenerated: Bool { deployment.map { rollout.controllerUID == $0.uid } ?? false }
 
   /// Whether several versions have pods or may get some, so that Services need weights.
-  var needsWeights: Bool { workload.flatMap { progress?.isSettled(in: $0) } == false }
+  var needsWeights: Bool { workload.flatMap { progress?.isSteady(in: $0) } == false }
 
-  /// Says why the two cannot work together.
-  var obstacle: String? {
+  /// The reason why the Rollout and the Deployment cannot work together.
+  var blocker: String? {
     if isGenerated {
       guard AppsV1.Deployment(value: deployment).spec.strategy.type == "Recreate" else {
         return nil
@@ -48,7 +50,7 @@ struct RolloutPair {
     }
     guard rollout["spec"]?["template"]?.object != nil else {
       return "spec.template is missing; to use an existing Deployment, delete this Rollout and "
-        + "annotate the Deployment with \(SteeringOrder.strategyAnnotation)"
+        + "annotate the Deployment with \(ReplicaOverride.strategyAnnotation)"
     }
     guard let deployment, deployment.controllerUID != rollout.uid else { return nil }
     return "a Deployment with this name already exists; "
@@ -59,12 +61,13 @@ struct RolloutPair {
     !isGenerated && deployment?.annotation(Self.generationAnnotation) != String(rollout.generation)
   }
 
-  // MARK: - Keeping the two together
+  // MARK: - Synchronizing the Rollout and the Deployment
 
-  /// Gives an annotated Deployment its Rollout, and frees one that has lost the annotation.
-  static func pairing(of deployment: JSONValue, in cache: ObjectCache) -> [APIWrite] {
-    guard deployment.annotation(SteeringOrder.strategyAnnotation) != nil else {
-      return parting(of: deployment, in: cache)
+  /// Returns the writes that create the Rollout of an annotated Deployment, or detach a Deployment
+  /// whose annotation was removed.
+  static func attachWrites(of deployment: JSONValue, in cache: ControllerCache) -> [APIWrite] {
+    guard deployment.annotation(ReplicaOverride.strategyAnnotation) != nil else {
+      return detachWrites(of: deployment, in: cache)
     }
     guard rollout(of: deployment, in: cache) == nil, !deployment.isBeingDeleted,
       deployment.controllerUID == nil || deployment.annotation(generationAnnotation) == nil
@@ -79,23 +82,24 @@ struct RolloutPair {
     ]
   }
 
-  /// Removes the Deployment's order, and the Rollout that was made for it.
-  static func parting(of deployment: JSONValue, in cache: ObjectCache) -> [APIWrite] {
-    let writes = FollowedCollection.deployments.annotate(deployment, SteeringOrder.annotation, nil)
+  /// Returns the writes that remove the Deployment's replica override and its generated Rollout.
+  static func detachWrites(of deployment: JSONValue, in cache: ControllerCache) -> [APIWrite] {
+    let writes = FollowedCollection.deployments.annotate(
+      deployment, ReplicaOverride.annotation, nil)
     guard rollout(of: deployment, in: cache)?.controllerUID == deployment.uid else { return writes }
     return [.delete(FollowedCollection.rollouts.address(like: deployment))] + writes
   }
 
-  private static func rollout(of deployment: JSONValue, in cache: ObjectCache) -> JSONValue? {
+  private static func rollout(of deployment: JSONValue, in cache: ControllerCache) -> JSONValue? {
     cache.object(of: .rollouts, named: deployment.name, in: deployment.namespace)
   }
 
-  /// Brings the spec of a user's Rollout into its Deployment.
+  /// The writes that copy the spec of a user's Rollout to its Deployment.
   var deploymentUpdate: [APIWrite] {
-    guard obstacle == nil, isDeploymentStale, let spec = rollout["spec"] else { return [] }
+    guard blocker == nil, isDeploymentStale, let spec = rollout["spec"] else { return [] }
     let annotations: JSONValue = [
       Self.generationAnnotation: .string(String(rollout.generation)),
-      SteeringOrder.strategyAnnotation: .string(spec["strategy"]?.text() ?? ""),
+      ReplicaOverride.strategyAnnotation: .string(spec["strategy"]?.text() ?? ""),
     ]
     let fields: JSONValue = [
       "metadata": ["ownerReferences": rollout.asOwner, "annotations": annotations],
@@ -105,10 +109,12 @@ struct RolloutPair {
     return [.apply(address, fields, manager: "keelson-rollouts")]
   }
 
-  /// Replaces a withdrawn template: first in the Rollout if that has one, then in the Deployment.
-  var templateReturn: [APIWrite] {
-    guard let progress, let deployment, let target = workload?.target, target == progress.withdrawn,
-      let template = workload?[progress.wanted]?.template
+  /// The writes that revert a rolled-back template: first in the Rollout if it has one, then in the
+  /// Deployment.
+  var templateRevertWrites: [APIWrite] {
+    guard let progress, let deployment, let target = workload?.target,
+      target == progress.rolledBack,
+      let template = workload?[progress.desiredVersion]?.template
     else { return [] }
     return [
       FollowedCollection.rollouts.setTemplate(of: rollout, to: template),
@@ -116,22 +122,23 @@ struct RolloutPair {
     ].compactMap(\.self)
   }
 
-  /// Tells the Deployment's controller the sizes, or puts back the template of a withdrawn version.
-  var steering: [APIWrite] {
+  /// The writes that pass the ReplicaSet sizes to the Deployment controller, or revert the template
+  /// of a rolled-back version.
+  var replicaOverrideWrites: [APIWrite] {
     guard let progress, let deployment, let workload else { return [] }
-    // Whoever waits in `kubectl rollout status` has to see the failure before the template returns.
-    if progress.failure == nil || workload.showsFailure, let write = templateReturn.first {
+    // `kubectl rollout status` must see the failure before the template is reverted.
+    if progress.failure == nil || workload.showsFailure, let write = templateRevertWrites.first {
       return [write]
     }
-    var order = SteeringOrder(
+    var replicaOverride = ReplicaOverride(
       percents: progress.percents, message: progress.summary(in: workload).message,
-      rejected: progress.failure == nil ? nil : progress.withdrawn)
-    var isNeeded = !progress.isSettled(in: workload)
+      rejected: progress.failure == nil ? nil : progress.rolledBack)
+    var isNeeded = !progress.isSteady(in: workload)
     if !isNeeded, case .failure = workload.strategy {
       guard let target = workload.target else { return [] }
-      (order.rejected, isNeeded) = (target, target != progress.stable)
+      (replicaOverride.rejected, isNeeded) = (target, target != progress.stable)
     }
     return FollowedCollection.deployments.annotate(
-      deployment, SteeringOrder.annotation, isNeeded ? order.text : nil)
+      deployment, ReplicaOverride.annotation, isNeeded ? replicaOverride.text : nil)
   }
 }

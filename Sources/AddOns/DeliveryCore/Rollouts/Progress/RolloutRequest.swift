@@ -2,7 +2,7 @@ public import JSON
 
 /// A user's request. It is stored in `status.request` until the controller has handled it.
 public enum RolloutRequest: String, Sendable {
-  /// Ends a pause, or acknowledges that the last attempt was taken back.
+  /// Ends a pause, or acknowledges that the last attempt was rolled back.
   case promote
   case promoteFully
   case abort
@@ -11,8 +11,8 @@ public enum RolloutRequest: String, Sendable {
   case retry
 
   /// Returns the reason why the request would have no effect on this Rollout, or nil.
-  public func objection(to rollout: JSONValue) -> String? {
-    let progress = rollout["status"].flatMap(Progress.init(status:))
+  public func rejectionReason(to rollout: JSONValue) -> String? {
+    let progress = rollout["status"].flatMap(RolloutProgress.init(status:))
     if let attempt = progress?.attempt {
       if self == .retry { return "a rollout is in progress" }
       guard self == .promote, !attempt.isAtPause else { return nil }

@@ -3,22 +3,22 @@ public struct FileMount: Sendable {
   public var object: FileObject
   public let target: String
   public let isExternal: Bool
-  /// This is its entry under `secrets` or `configs` at the top of the file.
-  public let definition: Field
+  /// The entry in the top-level `secrets` or `configs`.
+  public let definition: ComposeField
   let mode: Int
 
-  init(_ field: Field, in document: Field) throws(Finding) {
+  init(_ field: ComposeField, in document: ComposeField) throws(ComposeFinding) {
     let source = try field.required("source").text()
     guard let definition = document[field.name]?[source] else {
-      throw field.refusal("\(source) is undefined; declare it in the top-level `\(field.name)`")
+      throw field.error("\(source) is undefined; declare it in the top-level `\(field.name)`")
     }
     self.definition = definition
     let isSecret = field.name == "secrets"
     object = FileObject(isSecret: isSecret, name: try definition["name"]?.text() ?? source)
-    target = FilePath.resolve(
+    target = ComposePath.resolve(
       try field["target"]?.text() ?? source, in: isSecret ? "/run/secrets" : "/")
     isExternal = try definition["external"]?.boolean() ?? false
-    // The file cannot be given to another owner, who must still be able to read it.
+    // The file's owner cannot be changed, so it must be readable by the requested owner.
     let hasOwner = field["uid"] != nil || field["gid"] != nil
     mode = (try field["mode"]?.fileMode() ?? 0o444) | (hasOwner ? 0o444 : 0)
   }
@@ -29,7 +29,7 @@ public struct FileObject: Hashable, Sendable {
   public let isSecret: Bool
   public let name: String
 
-  /// The file lies under this key of the object's data.
+  /// The data key that contains the file.
   public static let key = "content"
 
   public init(isSecret: Bool, name: String) {

@@ -1,7 +1,7 @@
 public import JSON
 import KubeClientCore
 
-/// The services of a compose file that are to run, with all references between them checked.
+/// The selected services of a Compose file, with all references between them validated.
 public struct Project: Sendable {
   /// The name of the project's namespace.
   public let name: String
@@ -9,37 +9,39 @@ public struct Project: Sendable {
   public let writtenName: String
   /// The name that distinguishes this project from others that map to the same namespace.
   public var givenName: String
-  /// A service comes after those that it depends on.
+  /// The services, in dependency order.
   public var services: [Service] = []
-  public let document: Field
+  public let document: ComposeField
 
   private static let servicesMax = 500
 
-  /// Selects the `wanted` services, or else those with no profile or one of the given profiles.
+  /// Selects the `requested` services, or else those with no profile or one of the given profiles.
   /// Their dependencies are selected too.
-  public init(_ document: Field, profiles: [String] = [], wanted: [String] = []) throws(Finding) {
+  public init(_ document: ComposeField, profiles: [String] = [], requested: [String] = [])
+    throws(ComposeFinding)
+  {
     self.document = document
     writtenName = try document.required("name").text()
     name = ObjectName.label(writtenName)
     givenName = writtenName.lowercased()
     let all = document["services"]?.members ?? []
     guard all.count <= Self.servicesMax else {
-      throw document.refusal("a project can have at most \(Self.servicesMax) services")
+      throw document.error("a project can have at most \(Self.servicesMax) services")
     }
-    for field in all where wanted.isEmpty {
+    for field in all where requested.isEmpty {
       guard try field.isActive(in: profiles) else { continue }
       try add(field.name, namedBy: field)
     }
-    for name in wanted { try add(name, namedBy: document["services"] ?? document) }
+    for name in requested { try add(name, namedBy: document["services"] ?? document) }
   }
 
-  /// Reads a document that comes from no file. Findings name `source` as their place.
-  public init(json: JSONValue, source: String) throws(Finding) {
-    let written = Field(json, name: "the project") { _ in source }
-    try self.init(LongSyntax(folder: "/", home: nil).document(written))
+  /// Reads a document that does not come from a file. Findings use `source` as their location.
+  public init(json: JSONValue, source: String) throws(ComposeFinding) {
+    let written = ComposeField(json, name: "the project") { _ in source }
+    try self.init(LongSyntax(directory: "/", home: nil).document(written))
   }
 
-  /// This is one compose file that says the same of these services as all the files together.
+  /// A single Compose file that is equivalent to all the merged files for these services.
   public var file: JSONValue {
     var file = document
     if ObjectName.label(givenName) == name { file["name"] = document.with(.string(givenName)) }
@@ -56,22 +58,22 @@ public struct Project: Sendable {
 
   public func service(named name: String) -> Service? { services.first { $0.name == name } }
 
-  /// Returns the services that wait for no others than these.
+  /// Returns the services whose dependencies have all started.
   public func services(after started: Set<String>) -> [Service] {
     let outstanding = Set(services.map(\.name)).subtracting(started)
     return services.filter { outstanding.isDisjoint(with: $0.dependencies.map(\.service)) }
   }
 
-  private mutating func add(_ name: String, namedBy reference: Field, path: [String] = [])
-    throws(Finding)
+  private mutating func add(_ name: String, namedBy reference: ComposeField, path: [String] = [])
+    throws(ComposeFinding)
   {
     guard service(named: name) == nil else { return }
     guard let field = document["services"]?[name] else {
-      throw reference.refusal("no such service: \(name)")
+      throw reference.error("no such service: \(name)")
     }
     let chain = path + [name]
     guard !path.contains(name) else {
-      throw reference.refusal("dependency cycle between services: \(chain.joined(separator: ", "))")
+      throw reference.error("dependency cycle between services: \(chain.joined(separator: ", "))")
     }
     var added = try Service(field, in: document)
     for dependency in added.dependencies {
@@ -80,9 +82,9 @@ public struct Project: Sendable {
       try add(dependency.service, namedBy: dependency.field, path: chain)
     }
     added.mounts = (added.mounts + (try inheritedMounts(of: added))).distinct(by: \.target)
-    if let twin = services.first(where: { $0.objectName == added.objectName }) {
-      throw field.refusal(
-        "conflicts with service \(twin.name): both names convert to the Kubernetes name "
+    if let conflicting = services.first(where: { $0.objectName == added.objectName }) {
+      throw field.error(
+        "conflicts with service \(conflicting.name): both names convert to the Kubernetes name "
           + "\(added.objectName); rename one of the services"
       )
     }
@@ -90,11 +92,11 @@ public struct Project: Sendable {
   }
 
   /// Returns the mounts of the services that `volumes_from` names.
-  func inheritedMounts(of borrower: Service) throws(Finding) -> [Mount] {
+  func inheritedMounts(of consumer: Service) throws(ComposeFinding) -> [Mount] {
     var mounts: [Mount] = []
-    for entry in try borrower.field["volumes_from"]?.texts() ?? [] {
-      let (lender, mode) = entry.trimmingPrefix("service:").cut(at: ":")
-      for var mount in service(named: lender)?.mounts ?? [] {
+    for entry in try consumer.field["volumes_from"]?.texts() ?? [] {
+      let (sourceName, mode) = entry.trimmingPrefix("service:").cut(at: ":")
+      for var mount in service(named: sourceName)?.mounts ?? [] {
         if mode == "ro" { mount.isReadOnly = true }
         mounts.append(mount)
       }
@@ -102,20 +104,22 @@ public struct Project: Sendable {
     return mounts
   }
 
-  /// Returns the names by which other services call this one, as they are written.
+  /// Returns the host names by which other services reach this service, as written.
   func hostNames(of service: Service) -> [String] {
     let links = services.flatMap(\.dependencies).filter { $0.service == service.name }
     return [service.name] + service.aliases + links.compactMap(\.alias)
   }
 
-  /// A name leads to one service: to that of this name, or else to the first that has the alias.
+  /// Returns the service that a host name resolves to: the service of that name, or else the first
+  /// one with that alias.
   func owner(ofHostName name: String) -> Service? {
     let label = ObjectName.service(forHost: name)
     return services.first { $0.objectName == label }
       ?? services.first { hostNames(of: $0).contains { ObjectName.service(forHost: $0) == label } }
   }
 
-  /// Returns whether the service runs to completion. Docker restarts nothing unless it is told to.
+  /// Returns whether the service runs to completion. By default, Docker does not restart
+  /// containers.
   public func isJob(_ service: Service) -> Bool {
     awaitsCompletion(of: service) || service.restart != .always && !service.keepsDeployment
   }

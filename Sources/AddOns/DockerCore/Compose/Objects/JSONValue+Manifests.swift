@@ -1,7 +1,7 @@
 public import JSON
 import KubeClientCore
 
-// An absent value is written as null, and `filled` leaves it out.
+// Absent values are written as null, and `omittingEmpty` omits them.
 extension JSONValue {
   public static func flag(_ isSet: Bool?) -> JSONValue { isSet == true ? true : .null }
 
@@ -19,7 +19,9 @@ extension JSONValue {
   }
 
   /// Joins two objects with different keys, without the members that are null or empty collections.
-  public static func filled(_ object: JSONValue, and more: JSONObject = JSONObject()) -> JSONValue {
+  public static func omittingEmpty(_ object: JSONValue, and more: JSONObject = JSONObject())
+    -> JSONValue
+  {
     let empty: [JSONValue] = [.null, [], [:]]
     let members = (object.object?.members ?? []) + more.members
     return .object(JSONObject(members.filter { !empty.contains($0.value) }))
@@ -27,8 +29,8 @@ extension JSONValue {
 }
 
 extension JSONValue {
-  /// Returns a copy of a service's pod spec that exits at once. It has the service's settings, so
-  /// that admission treats both alike, but none of its mounts, ports or resource requests.
+  /// Returns a copy of a service's pod spec that exits immediately. It has the service's settings,
+  /// so that admission treats both alike, but none of its mounts, ports or resource requests.
   func helperPodSpec(container changes: JSONValue) -> JSONValue {
     let container = (at("containers")[0] ?? [:]).merging([
       "command": ["true"], "args": .null, "ports": .null, "volumeMounts": .null,
@@ -41,6 +43,8 @@ extension JSONValue {
     ])
   }
 
-  /// The object name of the service that this object is removed with.
-  var owningService: String? { label(Mark.service) ?? label(Mark.placeholder) }
+  /// The object name of the service that owns this object. They are removed together.
+  var owningService: String? {
+    label(ComposeMetadata.service) ?? label(ComposeMetadata.placeholder)
+  }
 }

@@ -4,19 +4,19 @@ import KubeClientCore
 import Objects
 
 extension Translation {
-  var volumes: [Volume] {
+  var volumes: [ComposeVolume] {
     project.services.flatMap(\.mounts).compactMap(\.volume).distinct(by: \.claimName)
   }
 
   public var claims: [JSONValue] {
     volumes.filter { !$0.isExternal }.map { volume in
       var labels = projectLabels
-      labels[Mark.anonymous] = volume.owner
+      labels[ComposeMetadata.anonymous] = volume.owner
       var annotations = volume.labels.merging(nameAnnotations(volume.name)) { $1 }
-      if volume.hasReplicaDirectories { annotations[Mark.replicaDirectories] = "true" }
-      if hasUnlimitedVolumes { annotations[VolumeOrder.unlimitedAnnotation] = "true" }
+      if volume.hasReplicaDirectories { annotations[ComposeMetadata.replicaDirectories] = "true" }
+      if hasUnlimitedVolumes { annotations[DesiredVolumeState.unlimitedAnnotation] = "true" }
       let fields: JSONValue = [
-        "metadata": .filled(["annotations": .dictionary(annotations)]),
+        "metadata": .omittingEmpty(["annotations": .dictionary(annotations)]),
         "spec": [
           "accessModes": ["ReadWriteOnce"],
           "resources": ["requests": ["storage": .string(volumeSize)]],
@@ -26,7 +26,7 @@ extension Translation {
     }
   }
 
-  /// These are the Secrets and ConfigMaps whose contents are known.
+  /// The Secrets and ConfigMaps whose contents are known.
   public var fileObjects: [JSONValue] {
     files.sorted { ($0.key.kind, $0.key.name) < ($1.key.kind, $1.key.name) }.map { file, bytes in
       let text = file.isSecret ? nil : bytes.utf8
@@ -40,7 +40,8 @@ extension Translation {
   /// Returns a pod that copies the image's files at the mounts' targets into their volumes, where
   /// these are empty. Docker does that, and Kubernetes does not.
   ///
-  /// An init container would keep an image without a shell from ever starting.
+  /// It is a separate pod, because an init container would prevent an image without a shell from
+  /// ever starting.
   public func seedPod(of service: Service, for mounts: [Mount]) -> JSONValue {
     let script = """
       while [ $# -gt 0 ]; do
@@ -58,11 +59,11 @@ extension Translation {
       let replicas = service.isIndexed(mount) ? mount.seededReplicas..<service.replicas : 0..<1
       let directories = volume.hasReplicaDirectories ? replicas.map { "\(root)/\($0)" } : [root]
       pairs += directories.flatMap { [Self.literal(mount.target), $0] }
-      // This pod mounts the whole claim.
+      // This pod mounts the entire claim.
       volume.hasReplicaDirectories = false
       seeder.mounts.append(Mount(source: .volume(volume), target: root))
     }
-    let storage = PodVolumes(seeder)
+    let storage = ServicePodVolumes(seeder)
     let container: JSONValue = [
       "name": "seed", "image": .string(image(of: service)), "imagePullPolicy": "IfNotPresent",
       "command": .texts(["sh", "-c", script, "seed"] + pairs),

@@ -2,18 +2,19 @@ public import Base
 public import JSON
 import KubeClientCore
 
-/// Makes the Kubernetes objects of a project.
+/// Translates a project into Kubernetes objects.
 public struct Translation: Sendable {
   public var project: Project
   public var namespace: String
-  /// These are the contents of secrets and configs.
+  /// The contents of secrets and configs.
   public var files: [FileObject: Bytes] = [:]
-  /// All pods go to this node, which has the files of bind mounts and gets the published ports.
+  /// The node for all pods. It has the files of bind mounts and publishes the ports.
   public var node: HostNode?
   public var volumeSize = "10Gi"
   /// Whether new local volumes can grow beyond that size, as Docker's do.
   public var hasUnlimitedVolumes = false
-  /// A volume is made where its seeding pod runs, and this pod affinity says where that may be.
+  /// The affinity of the pods that initialize volumes. A volume is created on the node where that
+  /// pod runs.
   public var seedAffinity = JSONValue.null
 
   public init(_ project: Project) {
@@ -21,31 +22,31 @@ public struct Translation: Sendable {
     namespace = project.name
   }
 
-  /// These are all objects, in an order in which they can be applied.
+  /// All objects, in an order in which they can be applied.
   public var objects: [JSONValue] {
     [namespaceObject] + claims + supportingObjects + project.services.map(workload)
   }
 
   public var namespaceObject: JSONValue {
     var labels = projectLabels
-    if project.services.contains(where: \.needsSharing) { labels[Mark.sharing] = "true" }
+    if project.services.contains(where: \.needsSharing) { labels[ComposeMetadata.sharing] = "true" }
     return ObjectAddress("v1", "Namespace", name: namespace)
       .object(["metadata": ["labels": .dictionary(labels)]])
   }
 
-  /// These must be there before the first pod starts.
+  /// The objects that must exist before the first pod starts.
   public var supportingObjects: [JSONValue] {
     let network = project.services.flatMap {
       nameServices(of: $0) + [portService(of: $0)].compactMap(\.self) + [policy(of: $0)]
     }
-    let taken = Set(network.map(\.name))
+    let usedNames = Set(network.map(\.name))
     return fileObjects + network
-      + project.services.flatMap { containerServices(of: $0, except: taken) }
+      + project.services.flatMap { containerServices(of: $0, except: usedNames) }
   }
 
-  /// These labels select the service's pods.
+  /// Returns the labels that select the service's pods.
   public func labels(of service: Service) -> [String: String] {
-    [Mark.project: project.name, Mark.service: service.objectName]
+    [ComposeMetadata.project: project.name, ComposeMetadata.service: service.objectName]
   }
 
   /// Returns the service's Deployment, StatefulSet or Job.
@@ -55,39 +56,41 @@ public struct Translation: Sendable {
     let spec = isJob ? jobSpec(of: service, template) : serverSpec(of: service, template)
     // A Deployment is scaled without replacing its pods, and a Job cannot be changed at all.
     let version = ObjectName.digest((isJob ? spec : template).text())
-    let marked: JSONValue = ["labels": [Mark.version: .string(version)]]
+    let versionLabel: JSONValue = ["labels": [ComposeMetadata.version: .string(version)]]
     let kind = isJob ? "Job" : service.isIndexed ? "StatefulSet" : "Deployment"
     let workload = object(
       isJob ? "batch/v1" : "apps/v1", kind, named: service.objectName,
       labels: labels(of: service),
       ["metadata": ["annotations": .dictionary(annotations(of: service))], "spec": spec])
     return JSONMergePatch.apply(
-      ["metadata": marked, "spec": ["template": ["metadata": marked]]], to: workload)
+      ["metadata": versionLabel, "spec": ["template": ["metadata": versionLabel]]], to: workload)
   }
 
-  /// Records what `start` and `stop` need, so that they work without the Compose file.
+  /// Records what `start` and `stopRecord` need, so that they work without the Compose file.
   private func annotations(of service: Service) -> [String: String] {
     var annotations = nameAnnotations(service.name).merging(service.imageReport?.annotations ?? [:])
     { $1 }
     let conditions = service.dependencies.filter(\.isRequired).map {
       (ObjectName.label($0.service), $0.condition.rawValue)
     }
-    annotations[Mark.dependencies] = JSONValue.dictionary(
+    annotations[ComposeMetadata.dependencies] = JSONValue.dictionary(
       Dictionary(conditions) { first, _ in first }
     ).text()
-    annotations[Mark.healthSeconds] = service.healthCheck.map { String($0.deadlineSeconds) }
-    annotations[Mark.restarts] = service.restart == .always ? "true" : nil
+    annotations[ComposeMetadata.healthSeconds] = service.healthCheck.map {
+      String($0.deadlineSeconds)
+    }
+    annotations[ComposeMetadata.restarts] = service.restart == .always ? "true" : nil
     let causes = service.dependencies.filter(\.restarts).map { ObjectName.label($0.service) }
-    if !causes.isEmpty { annotations[Mark.restartsWith] = causes.joined(separator: " ") }
-    annotations[Mark.oneOff] = service.original
+    if !causes.isEmpty { annotations[ComposeMetadata.restartsWith] = causes.joined(separator: " ") }
+    annotations[ComposeMetadata.oneOff] = service.original
     return annotations
   }
 
   private func serverSpec(of service: Service, _ template: JSONValue) -> JSONValue {
     let spec: JSONValue = [
-      "replicas": .whole(service.replicas),
+      "replicas": .integer(service.replicas),
       "selector": ["matchLabels": .dictionary(labels(of: service))],
-      // The old container must let go of its ports and its data first.
+      // The old container must release its ports and its data first.
       "strategy": ["type": "Recreate"], "template": template,
     ]
     guard service.isIndexed else { return spec }
@@ -98,27 +101,28 @@ public struct Translation: Sendable {
   }
 
   private func jobSpec(of service: Service, _ template: JSONValue) -> JSONValue {
-    // Counted retries get a pod each: a Job that gives up deletes a restarting pod and its log.
+    // Each counted retry gets its own pod, because a failed Job deletes a restarting pod and its
+    // log.
     let restarts: JSONValue = [
       "spec": ["restartPolicy": service.retries == nil ? "OnFailure" : "Never"]
     ]
     let spec: JSONValue = [
-      "parallelism": .whole(service.replicas), "completions": .whole(service.replicas),
-      "backoffLimit": .whole(service.retries ?? Int(Int32.max)),
+      "parallelism": .integer(service.replicas), "completions": .integer(service.replicas),
+      "backoffLimit": .integer(service.retries ?? Int(Int32.max)),
       "template": JSONMergePatch.apply(restarts, to: template),
     ]
     guard service.replicas > 1 else { return spec }
-    // One replica's failure must not end the others.
+    // One replica's failure must not stop the others.
     return spec.merging([
-      "completionMode": "Indexed", "backoffLimit": .whole(Int32.max),
-      "backoffLimitPerIndex": .whole(service.retries),
+      "completionMode": "Indexed", "backoffLimit": .integer(Int32.max),
+      "backoffLimitPerIndex": .integer(service.retries),
     ])
   }
 
-  var projectLabels: [String: String] { [Mark.project: project.name] }
+  var projectLabels: [String: String] { [ComposeMetadata.project: project.name] }
 
   func nameAnnotations(_ name: String) -> [String: String] {
-    [Mark.projectName: project.givenName, Mark.name: name]
+    [ComposeMetadata.projectName: project.givenName, ComposeMetadata.name: name]
   }
 
   func object(

@@ -3,14 +3,15 @@ public import KubeClientCore
 
 /// Publishes ports on every node.
 ///
-/// A port in the range of node ports, or without a number, becomes a node port. Any other belongs
+/// A port in the node port range, or without a number, becomes a node port. Any other port belongs
 /// to a Service whose external IPs are the nodes' addresses.
 public struct RoutingMesh {
   private let state: SwarmState
 
   private static let nodePorts = 30000...32767
 
-  /// The mesh would take the traffic of these ports from the hosts' own servers.
+  /// The ports that cannot be published, because the mesh would divert traffic from the hosts' own
+  /// servers.
   private static let reserved: [String: [Int]] = [
     "TCP": [22, 2379, 2380, 2381, 6443, 6444, 10250, 12379, 12381, 22379, 22381, 29379, 29381],
     "UDP": [6444, 8472],
@@ -24,11 +25,13 @@ public struct RoutingMesh {
     .texts(state.nodes.flatMap(\.ipAddresses).distinct(by: \.self))
   }
 
-  /// These writes bring the published ports to nodes that have joined, and off those that left.
-  public var repairs: [APIWrite] {
+  /// The writes that add the published ports to nodes that have joined, and remove them from nodes
+  /// that have left.
+  public var repairWrites: [APIWrite] {
     state.networkServices.compactMap { service in
-      let present = service[at: "spec.externalIPs"]
-      guard service.objectLabels[SwarmMark.managed] != nil, !present.isNull, present != addresses,
+      let current = service[at: "spec.externalIPs"]
+      guard service.objectLabels[SwarmMetadata.managed] != nil, !current.isNull,
+        current != addresses,
         !state.nodes.isEmpty
       else { return nil }
       return ObjectAddress(of: service).map { .patch($0, ["spec": ["externalIPs": addresses]]) }
@@ -36,7 +39,8 @@ public struct RoutingMesh {
   }
 
   /// Returns the Services for the ports, whose pods have these labels.
-  func services(for ports: [Port], of spec: ServiceSpec, labels: JSONValue) throws(SwarmError)
+  func services(for ports: [ComposePort], of spec: SwarmServiceSpec, labels: JSONValue)
+    throws(SwarmError)
     -> [JSONValue]
   {
     for port in ports { try checkIsFree(port, for: spec) }
@@ -55,16 +59,16 @@ public struct RoutingMesh {
     }
   }
 
-  private func checkIsFree(_ port: Port, for spec: ServiceSpec) throws(SwarmError) {
+  private func checkIsFree(_ port: ComposePort, for spec: SwarmServiceSpec) throws(SwarmError) {
     guard let number = port.published else { return }
     if Self.reserved[port.transport]?.contains(number) == true {
       throw .portInUse(number, by: "a system service on the nodes")
     }
     for other in state.networkServices where !spec.owns(other) {
-      let taken = PublishedPort.all(of: other).filter {
+      let usedPorts = PublishedPort.all(of: other).filter {
         $0.transport == port.transport.lowercased()
       }
-      guard taken.contains(where: { $0.number == number }) else { continue }
+      guard usedPorts.contains(where: { $0.number == number }) else { continue }
       let owner = state.services.first { $0.spec.owns(other) }?.name
       throw .portInUse(
         number, by: "service '\(owner ?? "\(other.namespace)/\(other.name)")'")
@@ -72,13 +76,13 @@ public struct RoutingMesh {
   }
 }
 
-extension Port {
-  /// Returns the entry of a Service that leads from `number` to this port's target.
+extension ComposePort {
+  /// Returns the Service port entry that forwards `number` to this port's target.
   func serviceEntry(at number: Int, isNodePort: Bool = false) -> JSONValue {
-    .filled([
+    .omittingEmpty([
       "name": .string("\(transport.lowercased())-\(number)"), "protocol": .string(transport),
-      "port": .whole(number), "targetPort": .whole(target),
-      "nodePort": isNodePort && published != nil ? .whole(number) : .null,
+      "port": .integer(number), "targetPort": .integer(target),
+      "nodePort": isNodePort && published != nil ? .integer(number) : .null,
     ])
   }
 }

@@ -4,10 +4,11 @@ public import KubeClientCore
 
 /// A secret or a config.
 ///
-/// All of Swarm's services share these, but a pod mounts only from its own namespace. So the
-/// original lies in `SwarmMark.home`, and pods mount an immutable copy of one version of it. That
-/// also lets old tasks keep the old content during an update, and a rollback bring it back.
-public struct SwarmFile: Resource {
+/// All Swarm services share secrets and configs, but a pod can mount them only from its own
+/// namespace. The original is therefore stored in `SwarmMetadata.defaultNamespace`, and pods mount
+/// an immutable copy of one version. This also lets old tasks keep the old content during an
+/// update, and lets a rollback restore it.
+public struct SwarmFile: SwarmResource {
   public let kind: Kind
   public private(set) var object: JSONValue
 
@@ -15,7 +16,7 @@ public struct SwarmFile: Resource {
     case secret, config
 
     public var objectKind: String { self == .secret ? "Secret" : "ConfigMap" }
-    /// A compose file lists them under this key.
+    /// The top-level key for this kind in a Compose file.
     var section: String { rawValue + "s" }
     var contentPath: String { (self == .secret ? "data." : "binaryData.") + FileObject.key }
   }
@@ -27,7 +28,7 @@ public struct SwarmFile: Resource {
     self.object = object
   }
 
-  /// Makes one that is not stored yet. Labels are `KEY=VALUE`.
+  /// Creates a secret or config that is not stored yet. Labels are `KEY=VALUE`.
   public init(_ kind: Kind, name: String, labels: [String], content: Bytes) throws(SwarmError) {
     try name.checkAsName(of: kind.rawValue)
     guard (1...Self.bytesMax).contains(content.count) else {
@@ -36,9 +37,9 @@ public struct SwarmFile: Resource {
     }
     self.kind = kind
     object = ObjectAddress(
-      "v1", kind.objectKind, namespace: SwarmMark.home, name: ObjectName.label(name)
+      "v1", kind.objectKind, namespace: SwarmMetadata.defaultNamespace, name: ObjectName.label(name)
     )
-    .object(["metadata": ["labels": [SwarmMark.original: ""]]])
+    .object(["metadata": ["labels": [SwarmMetadata.original: ""]]])
     object[at: kind.contentPath] = .string(Base64.encode(content))
     let pairs = labels.map { $0.cut(at: "=") }.map { ($0.head, $0.tail ?? "") }
     object.record = ["name": .string(name), "labels": .dictionary(Dictionary(pairs) { $1 })]
@@ -46,20 +47,22 @@ public struct SwarmFile: Resource {
 
   public var name: String { object.record[at: "name"].string ?? object.name }
   public var labels: [String: String] { object.record[at: "labels"].entries }
-  public var stack: String? { labels[SwarmMark.stack] }
+  public var stack: String? { labels[SwarmMetadata.stack] }
 
   public var address: ObjectAddress {
-    ObjectAddress("v1", kind.objectKind, namespace: SwarmMark.home, name: object.name)
+    ObjectAddress(
+      "v1", kind.objectKind, namespace: SwarmMetadata.defaultNamespace, name: object.name)
   }
 
-  /// The copy is named by the original's revision, since a digest would help to guess a secret.
+  /// Returns a copy for a namespace. Its name contains the original's revision, because a digest
+  /// would help to guess a secret.
   func copy(in namespace: String) -> JSONValue {
     let name = "\(object.name)-\(object[at: "metadata.resourceVersion"].plainText)"
     var copy = ObjectAddress(
       "v1", kind.objectKind, namespace: namespace, name: ObjectName.label(name)
     )
     .object(["immutable": true])
-    copy[at: "metadata.labels"] = [SwarmMark.copyOf: .string(object.name)]
+    copy[at: "metadata.labels"] = [SwarmMetadata.copyOf: .string(object.name)]
     copy[at: kind.contentPath] = object[at: kind.contentPath]
     return copy
   }

@@ -3,12 +3,12 @@ public import JSON
 public import KubeClientCore
 
 /// A Node as a member of a swarm.
-public struct SwarmNode: Resource {
+public struct SwarmNode: SwarmResource {
   public let object: JSONValue
   let isManager: Bool
 
   public enum Availability: String, Sendable {
-    /// The node takes new tasks.
+    /// The node accepts new tasks.
     case active
     /// The node is cordoned, and keeps its tasks.
     case pause
@@ -19,7 +19,8 @@ public struct SwarmNode: Resource {
   static let controlLabel = "node-role.kubernetes.io/control-plane"
   static let nameLabel = "kubernetes.io/hostname"
 
-  /// Control hosts are the managers. Where no node is one, as after `keelson up`, the first is.
+  /// Control plane nodes are the managers. If there is none, as after `keelson up`, the first node
+  /// is the manager.
   public static func all(_ objects: [JSONValue]) -> [SwarmNode] {
     let controls = objects.filter { $0.objectLabels[controlLabel] != nil }
     let managers = (controls.isEmpty ? Array(objects.prefix(1)) : controls).map(\.name)
@@ -32,21 +33,23 @@ public struct SwarmNode: Resource {
   var role: String { isManager ? "manager" : "worker" }
 
   public var labels: [String: String] {
-    object.objectLabels.filter { !$0.key.contains("kubernetes.io/") && $0.key != SwarmMark.drained }
+    object.objectLabels.filter {
+      !$0.key.contains("kubernetes.io/") && $0.key != SwarmMetadata.drained
+    }
   }
 
   var availability: Availability {
-    if object.objectLabels[SwarmMark.drained] != nil { return .drain }
+    if object.objectLabels[SwarmMetadata.drained] != nil { return .drain }
     return object[at: "spec.unschedulable"] == true ? .pause : .active
   }
 
-  /// Published ports answer at these addresses.
+  /// The addresses on which published ports are reachable.
   var ipAddresses: [String] {
     let own = object[at: "status.addresses"].elements.filter {
       $0[at: "type"].plainText.hasSuffix("IP")
     }
     return own.map { $0[at: "address"].plainText }
-      + [labels[SwarmMark.meshAddress]].compactMap(\.self)
+      + [labels[SwarmMetadata.meshAddress]].compactMap(\.self)
   }
 
   /// Returns the write of `node update`. Added labels are `KEY=VALUE`, and removed ones are keys.
@@ -61,7 +64,7 @@ public struct SwarmNode: Resource {
     }
     var patch: JSONValue = [:]
     if let availability {
-      changes[SwarmMark.drained] = .some(availability == .drain ? "" : .null)
+      changes[SwarmMetadata.drained] = .some(availability == .drain ? "" : .null)
       patch[at: "spec.unschedulable"] = .bool(availability != .active)
     }
     patch[at: "metadata.labels"] = .object(changes)

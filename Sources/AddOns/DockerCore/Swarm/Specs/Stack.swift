@@ -2,26 +2,28 @@ public import Base
 import JSON
 import KubeClientCore
 
-/// The services, secrets and configs that a stack file asks for.
+/// The services, secrets and configs that a stack file declares.
 public struct Stack: Sendable {
   public let name: String
-  public private(set) var specs: [ServiceSpec] = []
-  /// These are the secrets and configs that are not external.
+  public private(set) var specs: [SwarmServiceSpec] = []
+  /// The secrets and configs that are not external.
   public private(set) var files: [SwarmFile] = []
-  public private(set) var findings: [Finding]
+  public private(set) var findings: [ComposeFinding]
 
-  /// Swarm ignores these keys of a service too.
+  /// The service keys that Docker Swarm also ignores.
   private static let ignoredKeys = [
     "build", "container_name", "depends_on", "links", "restart", "volumes_from",
   ]
 
-  /// `contents` has the bytes of the secrets and configs that are not external. Without
-  /// `resolvesImages` a node pulls no image that it has.
+  /// `contents` has the data of the secrets and configs that are not external. Without
+  /// `resolvesImages`, a node does not pull images that it already has.
   public init(
     _ name: String, project: Project, contents: [FileObject: Bytes], resolvesImages: Bool = true
   ) throws {
     try name.checkAsName(of: "stack")
-    guard project.name != SwarmMark.home else { throw SwarmError.foreignNamespace(project.name) }
+    guard project.name != SwarmMetadata.defaultNamespace else {
+      throw SwarmError.foreignNamespace(project.name)
+    }
     self.name = name
     findings = project.findings
     for service in project.services {
@@ -29,7 +31,7 @@ public struct Stack: Sendable {
       findings += service.singleNodeFields.map {
         $0.unsupported("the services of a stack can run on different nodes; use `keelson compose`")
       }
-      var spec = ServiceSpec(stack: name, key: service.name, settings: service.field.json)
+      var spec = SwarmServiceSpec(stack: name, key: service.name, settings: service.field.json)
       for key in Self.ignoredKeys + ["profiles", "env_file"] { spec.settings[key: key] = .null }
       findings += Self.ignoredKeys.compactMap {
         service.field[$0]?.warning("has no effect in a stack")
@@ -44,10 +46,11 @@ public struct Stack: Sendable {
       specs.append(spec)
     }
     files = files.distinct { [$0.kind.rawValue, $0.name] }
-    if specs.isEmpty { throw project.document.refusal("a stack must define at least one service") }
+    if specs.isEmpty { throw project.document.error("a stack must define at least one service") }
   }
 
-  /// Returns the service's entries with the names that the whole swarm knows, and notes the files.
+  /// Returns the service's entries with their swarm-wide names, and adds the non-external ones to
+  /// `files`.
   private mutating func mounts(
     _ kind: SwarmFile.Kind, of service: Service, contents: [FileObject: Bytes]
   ) throws -> [JSONValue] {
@@ -56,7 +59,7 @@ public struct Stack: Sendable {
       let prefix = mount.isExternal ? "" : name + "_"
       let source = try mount.definition["name"]?.text() ?? prefix + mount.definition.name
       if !mount.isExternal, let content = contents[mount.object] {
-        let labels = ["\(SwarmMark.stack)=\(name)"]
+        let labels = ["\(SwarmMetadata.stack)=\(name)"]
         files.append(try SwarmFile(kind, name: source, labels: labels, content: content))
       }
       return JSONMergePatch.apply(

@@ -5,7 +5,7 @@ import JSON
 struct App: Equatable {
   let definition: AppDefinition
   var version: WallTime
-  /// The tasks were last replaced for this version. Later ones have only scaled the app.
+  /// The version at which the tasks were last replaced. Later versions have only scaled the app.
   var taskVersion: WallTime
 
   var id: PathID { definition.id }
@@ -19,7 +19,7 @@ struct App: Equatable {
 }
 
 struct Group: Equatable {
-  /// These paths may be relative.
+  /// The IDs of the dependencies, which may be relative.
   var dependencies: [String] = []
 }
 
@@ -28,12 +28,12 @@ struct Tree: Equatable {
   var apps: [PathID: App] = [:]
   var groups: [PathID: Group] = [.root: Group()]
 
-  func app(_ id: PathID) throws(Refusal) -> App {
+  func app(_ id: PathID) throws(MarathonError) -> App {
     guard let app = apps[id] else { throw .unknown("App", id) }
     return app
   }
 
-  func requireGroup(_ id: PathID) throws(Refusal) {
+  func requireGroup(_ id: PathID) throws(MarathonError) {
     guard groups[id] != nil else { throw .unknown("Group", id) }
   }
 
@@ -42,12 +42,12 @@ struct Tree: Equatable {
     apps.keys.filter(id.contains).sorted().compactMap { apps[$0] }
   }
 
-  /// Gives each app a rank above those of all apps that it depends on. Refuses a cycle.
-  func ranks() throws(Refusal) -> [PathID: Int] {
+  /// Assigns each app a rank above those of all its dependencies. Throws if there is a cycle.
+  func ranks() throws(MarathonError) -> [PathID: Int] {
     var ranks: [PathID: Int] = [:]
     var trail: [PathID] = []
     // A group has the highest rank among its apps.
-    func visit(_ id: PathID) throws(Refusal) -> Int {
+    func visit(_ id: PathID) throws(MarathonError) -> Int {
       if let rank = ranks[id] { return rank }
       if let start = trail.firstIndex(of: id) {
         let cycle = (trail[start...] + [id]).map(\.description).joined(separator: " -> ")
@@ -74,7 +74,8 @@ struct Tree: Equatable {
       + app.id.ancestors.flatMap { resolve(groups[$0]?.dependencies ?? [], from: $0) }
   }
 
-  /// People name a sibling both `../db` and `db`, so a path is also tried from the parent.
+  /// Resolves dependency paths. Users write a sibling as both `../db` and `db`, so a path is also
+  /// tried from the parent.
   private func resolve(_ paths: [String], from id: PathID) -> [PathID] {
     paths.compactMap { path in
       [id, id.parent].compactMap { PathID(path, in: $0) }.first {

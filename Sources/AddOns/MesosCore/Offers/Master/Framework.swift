@@ -5,21 +5,21 @@ import Objects
 struct Framework {
   let id: String
   var info: FrameworkInfo
-  var link: Link
+  var connection: Connection
   var random: PRNG
-  /// Its record has been seen in the cluster.
+  /// Whether the framework's record has been observed in the cluster.
   var isRecorded = false
   var isSuppressed = false
-  /// It has let an offer expire, and has answered none since.
+  /// Whether the framework let an offer expire, and has not responded to any since.
   var isIdle = false
   var offers: [Offer] = []
   var tasks: [String: MesosTask] = [:]
-  /// It has declined these resources, by node.
+  /// The resources that the framework has declined, by node.
   var filters: [String: (resources: Resources, expiry: WallTime)] = [:]
-  /// These events are sent at the end of the next decision.
+  /// The events to send at the end of the next decision.
   var events: [SchedulerEvent] = []
 
-  enum Link {
+  enum Connection {
     case connected(Subscription)
     case disconnected(teardownTime: WallTime)
   }
@@ -31,42 +31,42 @@ struct Framework {
   }
 
   var subscription: Subscription? {
-    guard case .connected(let subscription) = link else { return nil }
+    guard case .connected(let subscription) = connection else { return nil }
     return subscription
   }
 
-  /// This is nil if the framework wants no offers.
+  /// The framework as an allocation candidate, or nil if it must not get offers.
   var candidate: Allocator.Candidate? {
     guard subscription != nil, isRecorded, !isSuppressed else { return nil }
     let used = tasks.values.filter { !$0.status.isTerminal }.map(\.resources)
-    let offered = offers.filter(\.isUnanswered).map(\.resources)
+    let offered = offers.filter(\.isOutstanding).map(\.resources)
     return Allocator.Candidate(
       id: id, allocated: (used + offered).reduce(.zero, +),
-      refused: filters.mapValues(\.resources), isIdle: isIdle)
+      declined: filters.mapValues(\.resources), isIdle: isIdle)
   }
 
-  /// Something is due at each of these times, even if nothing else happens.
+  /// The times at which the framework needs a decision, even without any other event.
   var dueTimes: [WallTime] {
     var times = offers.map(\.expiry) + filters.values.map(\.expiry)
     times += tasks.values.filter { $0.status.state == .staging }.map(\.placementDeadline)
-    switch link {
+    switch connection {
     case .disconnected(let teardownTime): return times + [teardownTime]
     case .connected(let subscription):
       return times + [subscription.heartbeatTime] + tasks.values.compactMap(\.update?.sendTime)
     }
   }
 
-  /// Begins a new stream, which inherits only the updates that were not acknowledged.
+  /// Starts a new stream, which inherits only the unacknowledged updates.
   mutating func connect(_ subscription: Subscription, now: WallTime) {
     disconnect(now: now)
-    link = .connected(subscription)
+    connection = .connected(subscription)
     events = [.subscribed]
     for id in tasks.keys.sorted() { tasks[id]?.update?.sendTime = now }
   }
 
   mutating func disconnect(now: WallTime) {
-    link = .disconnected(teardownTime: now.adding(seconds: info.failoverSeconds))
-    offers.removeAll(where: \.isUnanswered)
+    connection = .disconnected(teardownTime: now.adding(seconds: info.failoverSeconds))
+    offers.removeAll(where: \.isOutstanding)
     filters = [:]
     isIdle = false
   }
@@ -79,9 +79,10 @@ struct Framework {
     }
     guard !events.isEmpty || subscription.heartbeatTime <= now else { return [] }
     subscription.heartbeatTime = now.adding(seconds: OfferLimits.heartbeatSeconds)
-    link = .connected(subscription)
+    connection = .connected(subscription)
     defer { events = [] }
-    // A client that reads by lines, as `mesoshttp` does, sees a record only when the next begins.
+    // A client that reads by lines, such as `mesoshttp`, sees a record only when the next one
+    // starts.
     return events + [.heartbeat]
   }
 }

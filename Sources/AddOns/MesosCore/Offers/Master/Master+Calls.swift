@@ -2,11 +2,12 @@ public import Base
 import Objects
 
 extension Master {
-  /// Frameworks recognize these two errors by Mesos' exact words.
+  /// Frameworks recognize these two errors by the exact Mesos message.
   static let removed = "Framework has been removed"
   private static let failedOver = "Framework failed over"
 
-  /// Takes the body of a POST and its header `Mesos-Stream-Id`. A decision must follow.
+  /// Handles the body of a POST and its header `Mesos-Stream-Id`. The caller must reconcile
+  /// afterwards.
   public mutating func receive(
     _ body: Bytes, as call: CallID, from user: String, streamID: String?, now: WallTime
   ) {
@@ -24,20 +25,20 @@ extension Master {
       case .teardown(let id):
         effects.append(.endStream(try stream(of: id, named: streamID, for: user)))
         frameworks[id] = nil
-        unanswered.append((call, id, deadline))
+        pendingCalls.append((call, id, deadline))
       case .act(let action, let id):
         _ = try stream(of: id, named: streamID, for: user)
         frameworks[id]?.perform(action, now: now)
-        unanswered.append((call, id, deadline))
+        pendingCalls.append((call, id, deadline))
       }
     } catch {
       effects.append(.respond(call, status: error.status, message: error.message))
     }
   }
 
-  /// Learns that a caller has left. A decision must follow.
+  /// Handles a closed connection. The caller must reconcile afterwards.
   public mutating func closed(_ call: CallID, now: WallTime) {
-    unanswered.removeAll { $0.call == call }
+    pendingCalls.removeAll { $0.call == call }
     guard let id = frameworks.first(where: { $1.subscription?.call == call })?.key else { return }
     frameworks[id]?.disconnect(now: now)
   }
@@ -56,7 +57,7 @@ extension Master {
     }
     let id = random.name(after: info.name)
     frameworks[id] = Framework(
-      id: id, info: info, link: .disconnected(teardownTime: now), random: random.fork())
+      id: id, info: info, connection: .disconnected(teardownTime: now), random: random.fork())
     return id
   }
 

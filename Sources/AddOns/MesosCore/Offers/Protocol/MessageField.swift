@@ -8,12 +8,12 @@ extension CallError: JSONReaderError {
 }
 
 extension MessageField {
-  /// Many clients send the empty value of a field that they do not use.
+  /// Whether the field has a non-empty value. Many clients send the empty value for unused fields.
   var isSet: Bool { !Self.emptyValues.contains(value) }
 
   private static let emptyValues: [JSONValue] = [.null, false, "", [], [:], ["value": ""]]
 
-  func error(_ complaint: String) -> CallError { CallError("\(path) \(complaint)") }
+  func error(_ message: String) -> CallError { CallError("\(path) \(message)") }
 
   func name() throws(CallError) -> String {
     guard let text = value.string, (1...OfferLimits.nameBytesMax).contains(text.utf8.count) else {
@@ -33,7 +33,7 @@ extension MessageField {
     return number
   }
 
-  /// Reads a time, and rounds it up to whole seconds.
+  /// Reads a duration, and rounds it up to seconds.
   func seconds(default fallback: Int64) throws(CallError) -> Int64 {
     guard isSet else { return fallback }
     return Int64(min(try number(), Double(OfferLimits.secondsMax)).rounded(.up))

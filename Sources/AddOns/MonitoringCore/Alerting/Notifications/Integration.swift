@@ -3,7 +3,7 @@ public import JSON
 /// One entry of a receiver's `webhookConfigs`, `slackConfigs` or `emailConfigs`.
 public struct Integration: Sendable {
   public let origin: Origin
-  /// The entry as it was written. Its Secrets are read for each notification, so they may change.
+  /// The entry as written. Its Secrets are read for each notification, so they may change.
   let configuration: JSONValue
   /// The name in the Prometheus Operator's format: `NAMESPACE/CONFIGURATION/RECEIVER`.
   let receiver: String
@@ -28,26 +28,26 @@ public struct Integration: Sendable {
   }
 
   /// The result of sending one notification.
-  public enum Answer: Sendable, Equatable {
+  public enum DeliveryResult: Sendable, Equatable {
     case status(Int)
     /// The server has failed, and has specified a delay in `Retry-After`.
     case delayed(status: Int, by: Duration)
     case delivered
-    /// The server refuses this message permanently.
+    /// The server rejected this message permanently.
     case rejected(reason: String)
     case failure(reason: String)
   }
 
-  /// Throws if the entry cannot be used. Lesser problems are added to `mistakes`.
+  /// Throws if the entry cannot be used. Non-fatal errors are added to `errors`.
   init(
     _ field: JSONField, kind: Kind, origin: Origin, receiver name: String, index: Int,
-    mistakes: inout [JSONFieldError]
+    errors: inout [JSONFieldError]
   ) throws(JSONFieldError) {
     switch kind {
-    case .slack: format = .slack(try SlackMessage(field, mistakes: &mistakes))
-    case .email: format = .email(try EmailMessage(field, mistakes: &mistakes))
+    case .slack: format = .slack(try SlackMessage(field, errors: &errors))
+    case .email: format = .email(try EmailMessage(field, errors: &errors))
     case .webhook:
-      mistakes += field.ignored(beside: [
+      errors += field.ignored(beside: [
         "url", "urlSecret", "sendResolved", "maxAlerts", "httpConfig",
       ])
       let url = field["url"].text
@@ -62,7 +62,7 @@ public struct Integration: Sendable {
       "authorization", "basicAuth", "bearerTokenSecret", "tlsConfig", "followRedirects", "proxyURL",
       "proxyUrl",
     ]
-    if let mistake = field["httpConfig"].unsupported(beside: options).first { throw mistake }
+    if let fieldError = field["httpConfig"].unsupported(beside: options).first { throw fieldError }
     self.origin = origin
     configuration = field.value
     receiver = "\(origin)/\(name)"
@@ -82,7 +82,9 @@ public struct Integration: Sendable {
   }
 
   /// Interprets an HTTP response. Slack's Web API reports errors with the status 200.
-  public func answer(status: Int, body: JSONValue?, retryAfter: Duration? = nil) -> Answer {
+  public func deliveryResult(status: Int, body: JSONValue?, retryAfter: Duration? = nil)
+    -> DeliveryResult
+  {
     if let retryAfter, status == 429 || status >= 500 {
       return .delayed(status: status, by: retryAfter)
     }

@@ -6,9 +6,9 @@ public struct SMTPSession: Sendable {
 
   public enum Action: Equatable, Sendable {
     case send(String)
-    /// Make the TLS handshake, and then send this text.
+    /// Perform the TLS handshake, and then send this text.
     case startTLS(thenSend: String)
-    case finish(Integration.Answer)
+    case finish(Integration.DeliveryResult)
   }
 
   public let encryption: Encryption

@@ -5,15 +5,16 @@ import PromQL
 ///
 ///     first time, time span, length of the rest, number of runs, (step, count)..., values' bits
 ///
-/// All but the bits are varints. Times are runs of equal steps, so punctual scrapes cost nothing.
+/// All fields except the bits are varints. Times are runs of equal steps, so on-time scrapes need
+/// no space.
 struct Chunk {
   private(set) var codec = ValueCodec()
   private var count = 0
   private var firstTime: Int64 = 0
   private var lastTime: Int64 = 0
-  private var endedRuns: [Run] = []
+  private var closedRuns: [Run] = []
   private var run = Run()
-  private var values = BitWriter()
+  private var values = ChunkBitWriter()
 
   private struct Run {
     var step: Int64 = 0
@@ -21,7 +22,7 @@ struct Chunk {
   }
 
   private static let samplesMax = 256
-  /// Samples have times from 1970 until this one, which lies some 35,000 years later.
+  /// The maximum sample time: about 35,000 years after 1970.
   static let timeMax = 1 << 50
 
   var isEmpty: Bool { count == 0 }
@@ -39,7 +40,7 @@ struct Chunk {
 
   private mutating func addStep(_ step: Int64) {
     if step != run.step {
-      if run.count > 0 { endedRuns.append(run) }
+      if run.count > 0 { closedRuns.append(run) }
       run = Run(step: step)
     }
     run.count += 1
@@ -49,8 +50,8 @@ struct Chunk {
   func write(to buffer: inout ByteBuffer) {
     guard count > 0 else { return }
     var body = ByteBuffer()
-    body.write(number: endedRuns.count + 1)
-    for run in endedRuns + [run] {
+    body.write(number: closedRuns.count + 1)
+    for run in closedRuns + [run] {
       body.write(number: run.step)
       body.write(number: run.count)
     }
@@ -60,7 +61,7 @@ struct Chunk {
     buffer.write(prefixed: body.take())
   }
 
-  /// Appends those samples of a row of chunks that lie in `times`.
+  /// Appends the samples in `times` from a sequence of chunks.
   static func read(_ chunks: Bytes, in times: ClosedRange<Int64>, into samples: inout [Sample])
     throws(FormatError)
   {
@@ -71,7 +72,7 @@ struct Chunk {
       var body = FieldReader(try reader.prefixed())
       guard times.overlaps(first...last) else { continue }
       let runs = [Run(step: first, count: 1)] + (try readRuns(from: &body))
-      var values = BitReader(body.rest)
+      var values = ChunkBitReader(body.rest)
       var codec = ValueCodec()
       var time: Int64 = 0
       for run in runs {

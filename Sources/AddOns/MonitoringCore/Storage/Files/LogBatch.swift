@@ -1,18 +1,18 @@
 import Base
 import PromQL
 
-/// The samples that a head took between two writes to its log.
+/// The samples that were appended to a head between two writes to its log.
 ///
 ///     log:    header | length, checksum, batch | length, checksum, batch | ...
 ///     batch:  the labels of new series | runs | the values' bits
 ///     run:    time and first row, each relative to the run before, and the number of rows
 ///
-/// A scrape appends to the same rows in the same order each time, so it is mostly a single run. The
-/// bits are those that the chunks got, which makes the log as small as a block.
+/// A scrape appends to the same rows in the same order each time, so it is usually a single run.
+/// The bits are the same as in the chunks, which makes the log as small as a block.
 struct LogBatch {
   var newSeries: [Labels] = []
   private var runs: [Run] = []
-  private var values = BitWriter()
+  private var values = ChunkBitWriter()
 
   private struct Run {
     var time: Int64 = 0
@@ -35,7 +35,7 @@ struct LogBatch {
 
   func write(to log: inout ByteBuffer) {
     var (fields, checked) = (ByteBuffer(), ByteBuffer())
-    fields.write(prefixed: LabelIndex(newSeries).encoded)
+    fields.write(prefixed: SeriesLabelIndex(newSeries).encoded)
     fields.write(number: runs.count)
     for (previous, run) in zip([Run()] + runs, runs) {
       fields.write(difference: run.time - previous.time)
@@ -47,13 +47,13 @@ struct LogBatch {
     log.write(prefixed: checked.take())
   }
 
-  /// Reads the next batch of a log into the head that has taken all batches before it.
+  /// Reads the next batch of a log into a head that contains all earlier batches.
   static func replay(from log: inout FieldReader, into head: inout Head) throws(FormatError) {
     var reader = try FieldReader(checking: try log.prefixed())
-    let index = try LabelIndex(decoding: try reader.prefixed())
+    let index = try SeriesLabelIndex(decoding: try reader.prefixed())
     for labels in index.labels(of: Array(0..<index.count)) { _ = head.add(labels) }
     let runs = try readRuns(from: &reader, rowCount: head.count)
-    var values = BitReader(reader.rest)
+    var values = ChunkBitReader(reader.rest)
     for run in runs {
       for row in run.firstRow..<run.endRow {
         var codec = head.codec(of: row)

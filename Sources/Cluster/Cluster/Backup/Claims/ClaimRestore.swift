@@ -3,7 +3,7 @@ import ClusterCore
 import CommandKit
 import EventLoop
 
-/// `keelson restore --claim`, which returns some claims of a running cluster to a backup.
+/// `keelson restore --claim`, which restores individual claims of a running cluster from a backup.
 struct ClaimRestore {
   private let claims: [ClaimName]
   private let values: FlagValues
@@ -31,7 +31,7 @@ struct ClaimRestore {
   }
 
   func run(
-    from archive: BackupArchive, in directory: ClusterDirectory, loop: EventLoop, steps: Steps
+    from archive: BackupArchive, in directory: ClusterDirectory, loop: EventLoop, steps: StepPrinter
   )
     async throws
   {
@@ -41,7 +41,7 @@ struct ClaimRestore {
       throw CommandError("cannot restore volumes: \(archive.name) is from a different cluster")
     }
     let saved = try claims.reduce(into: [:]) { $0[$1] = try volume(of: $1, in: archive) }
-    let access = StoreAccess(plan: plan, folder: directory, loop: loop)
+    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
     let store = HostStore(try access.client())
     try await store.closing {
       let transfer = try await ClaimTransfer(
@@ -60,10 +60,10 @@ struct ClaimRestore {
       }
       try await transfer.run(uploads) { saved[$0.claim]?.name ?? $0.volume.name }
     }
-    steps.heading("Restored in \(seconds(steps.elapsed)) s.")
+    steps.heading("Restored in \(formatSeconds(steps.elapsed)) s.")
   }
 
-  /// Released volumes can have had the same claim.
+  /// Ignores released volumes, which may have had the same claim.
   private func volume(of claim: ClaimName, in archive: BackupArchive) throws -> VolumeIndex.Volume {
     let all = archive.volumeIndex?.volumes ?? []
     let found = all.filter { $0.claim == "\(claim)" && !$0.isReleased }

@@ -5,11 +5,11 @@ import EventLoop
 import JSON
 import Linux
 
-/// The message by which a restored host informs the servers that it has replaced.
-/// `RestoreConflict` decides whether they stop.
+/// The message that a restored host sends to the servers that it replaces. `RestoreConflict`
+/// decides whether they stop.
 ///
-/// The message only names the restored host. Its receiver verifies that host's certificate against
-/// the CA, and asks it whether the receiver is still part of the cluster.
+/// The message only names the restored host. The receiver verifies that host's certificate against
+/// the CA, and then queries whether it is still part of the cluster.
 struct RestoreNotice {
   let directory: ClusterDirectory
   let loop: EventLoop
@@ -25,10 +25,10 @@ struct RestoreNotice {
     // Earlier releases stop in any case if the address is in the field `address`.
     let body: JSONValue = ["restoredHost": .string("\(membership.host.address)")]
     let conflicts = try await replaced.addresses.concurrentMap { [directory, loop] address in
-      let client = BootstrapClient(folder: directory, loop: loop)
+      let client = BootstrapClient(directory: directory, loop: loop)
       // These hosts are expected to be off.
       guard let response = try? await client.notify(address, body, plan) else {
-        return try await client.hasOtherAuthorities(at: address, plan)
+        return try await client.hasDifferentCAs(at: address, plan)
       }
       return response["isOtherCluster"]?.bool != false
     }
@@ -38,7 +38,8 @@ struct RestoreNotice {
     return replaced.addresses.isEmpty ? nil : .seconds(1)
   }
 
-  /// Returns true if this host keeps running although the restored cluster has no place for it.
+  /// Handles a notice. Returns true if this host keeps running although it is not part of the
+  /// restored cluster.
   func receive(_ body: JSONValue, logger: Logger) async throws -> Bool {
     let plan = try ClusterPlan.existing(in: directory)
     guard plan.roles.isServer, try RestoreConflict(in: directory).replacedBy == nil,
@@ -46,8 +47,9 @@ struct RestoreNotice {
     else { return false }
     // A host that is rejoining gets its data only after the store has listed its member.
     let hasData = plan.members.contains { MemberData(path: directory.data(of: $0.name)).exists }
-    let response = try await BootstrapClient(folder: directory, loop: loop)
-      .ask(.registration, ["checksMember": .bool(hasData)], plan.withOnlyServer(at: address))
+    let response = try await BootstrapClient(directory: directory, loop: loop)
+      .callAnyServer(
+        .registration, ["checksMember": .bool(hasData)], plan.withOnlyServer(at: address))
     let isReplaced = response["isReplaced"]?.bool == true || response["isRemoved"]?.bool == true
     guard isReplaced || response["hasMember"]?.bool == false else { return false }
     let restore = RestoreConflict.restoreTime(
@@ -55,7 +57,7 @@ struct RestoreNotice {
     let hasServed = try await ServingCheck(directory: directory, loop: loop).hasServed(
       since: restore, on: address)
     // With a single CA, a node's serving certificate could pass for that of a control plane host.
-    if hasServed || plan.hasOneAuthority {
+    if hasServed || plan.hasSingleCA {
       try directory.updateRestoreConflict { $0.observeOther(at: address, now: Machine.wallTime()) }
       return true
     }

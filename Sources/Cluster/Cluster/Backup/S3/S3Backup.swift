@@ -21,7 +21,8 @@ struct S3Backup {
     client = try S3Client(S3Flags.access(values))
   }
 
-  /// Writes the archive to a temporary file, and uploads it. A prefix gets a name with the time.
+  /// Writes the archive to a temporary file and uploads it. If the URL is a prefix, a timestamped
+  /// name is appended.
   func write(_ backup: ClusterBackup, includingVolumes: Bool) async throws -> BackupArchive {
     let format: BackupSeries.Format = backup.passphrase == nil ? .archive : .encryptedArchive
     let name = "keelson-\(Machine.wallTime().basicFormat)\(format.rawValue)"
@@ -40,7 +41,7 @@ struct S3Backup {
     try lock.lock()
     defer { extendLifetime(lock) }
     try Files.removeTree(staging)
-    try Files.makeFolders(staging)
+    try Files.makeDirectories(staging)
     // The next upload removes the file if this fails.
     defer { try? Files.removeTree(staging) }
     var backup = backup
@@ -54,7 +55,7 @@ struct S3Backup {
   }
 
   /// Downloads the backup. A prefix selects the newest backup below it.
-  func download(steps: Steps) throws -> BackupSource {
+  func download(steps: StepPrinter) throws -> BackupSource {
     let source = location.isPrefix ? try newest() : location
     let parent = Machine.environmentValue("TMPDIR").flatMap { $0.isEmpty ? nil : $0 } ?? "/var/tmp"
     let file = try Self.temporaryFile(in: parent)
@@ -64,7 +65,7 @@ struct S3Backup {
     return try BackupSource(path: file.procPath, name: source.description)
   }
 
-  /// A file without a name disappears with this process, and so do the keys in it.
+  /// The file is unlinked, so it and the keys in it are removed when this process exits.
   private static func temporaryFile(in directory: String) throws -> FileDescriptor {
     let path = "\(directory)/keelson-\(Hex.encode(SecureRandom.bytes(8)))"
     do throws(Errno) {
@@ -94,7 +95,7 @@ struct S3Backup {
     var found = location
     found.key = newest.key
     if backups.count > 1, WallTime(backupName: newest.key) == nil {
-      complain(
+      printError(
         "Warning: \(found) has no time in its name, and was chosen by the time of its upload; "
           + "if it is a copy of an older backup, name another object")
     }

@@ -11,14 +11,14 @@ import Transport
 
 /// A client that copies volumes from and to one node agent, with the API server's kubelet client
 /// certificate. Every call blocks, so a slow disk slows the transfer down.
-struct AgentVolumeClient: VolumeSource {
+struct AgentVolumeClient: VolumeBackupSource {
   private let loop: EventLoop
   private let client: HTTPClient
   private let server: HTTPClient.Server
 
   private static let responseTimeout = Duration.seconds(10)
   private static let stallTimeout = Duration.seconds(120)
-  /// It covers the node's local copy, or the wait for the backup of another host.
+  /// Long enough for the node's local copy, or for waiting on another host's backup.
   private static let copyTimeout = Duration.seconds(3600)
 
   /// The part of a response that has been received.
@@ -36,7 +36,7 @@ struct AgentVolumeClient: VolumeSource {
     let tls = TLSSettings.client(
       TLSCredentials(
         certificateFile: directory.certificate(leaf), privateKeyFile: directory.key(leaf)),
-      trustedFile: plan.trusted(.agents, in: directory), protocols: ["http/1.1"])
+      trustedFile: plan.caBundlePath(.agents, in: directory), protocols: ["http/1.1"])
     loop = try EventLoop()
     client = HTTPClient(loop: loop, settings: ChannelSettings(tls: try TLSContext(tls)))
     server = HTTPClient.Server(Endpoint(host: "\(address)", port: port), named: node.meta.name)

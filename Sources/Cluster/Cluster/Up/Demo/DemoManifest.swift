@@ -1,16 +1,16 @@
 import NodeAgentCore
 
-/// The manifest that the demo applies: four pods or more of a shell script.
+/// The manifest that the demo applies: a Deployment whose pods run a shell script.
 struct DemoManifest {
   static let name = "demo"
   static let image = "keelson-demo:1"
-  /// The programs of this host that the image is made of.
+  /// The host programs from which the image is built.
   static let programs = ["sh", "sleep"]
   let runtime: RuntimeClass
   let replicas: Int
   let version: Int
 
-  private var imageAndRemark: String {
+  private var imageWithComment: String {
     switch runtime {
     case .containers: "\(Self.image)  # built locally, so no registry is needed"
     case .process: "none  # runs as a host process instead of a container"
@@ -40,7 +40,7 @@ struct DemoManifest {
              tolerationSeconds: 5}
           containers:
           - name: main
-            image: \(imageAndRemark)
+            image: \(imageWithComment)
             imagePullPolicy: Never
             env:
             - {name: VERSION, value: "\(version)"}

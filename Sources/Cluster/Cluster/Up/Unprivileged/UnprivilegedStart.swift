@@ -3,10 +3,10 @@ import CommandKit
 import EventLoop
 import Linux
 
-/// The change of a supervised component from root to its own user and root directory.
+/// Switches a supervised component from root to its own user and root directory.
 ///
-/// The component makes the change itself, so that it works under a supervisor of any version, and
-/// in a static pod.
+/// The component switches itself, so that this works under a supervisor of any version, and in a
+/// static pod.
 public enum UnprivilegedStart {
   /// The last flag of such a command line. Its value is the cluster directory.
   static let flag = "--unprivileged"
@@ -41,7 +41,7 @@ public enum UnprivilegedStart {
         ["path": path])
     }
     try root.enter()
-    try Privileges.become(
+    try Privileges.switchUser(
       files.user.id, groups: files.user.groups, keeping: capabilities(of: files.user))
     return rest
   }
@@ -52,8 +52,8 @@ public enum UnprivilegedStart {
   static func problem(in cluster: ClusterDirectory, includingAddOns: Bool = true) throws
     -> (text: String, fix: String)?
   {
-    let processes = try ClusterProcesses(folder: cluster)
-    let privileged = try ClusterFiles(folder: cluster).table().rows.filter {
+    let processes = try ClusterProcesses(directory: cluster)
+    let privileged = try ClusterFiles(directory: cluster).table().rows.filter {
       try $0.command.dropFirst().first.flatMap(ComponentUser.init) != nil
         && (includingAddOns || !$0.isAddOn) && processes.user(of: $0.name) == 0
     }
@@ -67,7 +67,7 @@ public enum UnprivilegedStart {
   }
 
   private static func prepare(_ files: ComponentFiles) throws -> PrivateRoot {
-    guard Privileges.areComplete else {
+    guard Privileges.hasAllCapabilities else {
       throw CommandError("this host has restricted root's capabilities")
     }
     guard !files.runsProvider else {
@@ -76,7 +76,7 @@ public enum UnprivilegedStart {
     try files.grantState()
     try files.grantKeys()
     let staging = files.cluster.run + "/root"
-    try Files.makeFolders(staging)
+    try Files.makeDirectories(staging)
     return try PrivateRoot(staging: staging)
   }
 

@@ -17,7 +17,7 @@ public struct ClusterSettings: Hashable, Sendable {
 
   public init() {}
 
-  /// Sets a key. `local` is its present value on the host that runs the command.
+  /// Sets a key. `local` is its current value on the host that runs the command.
   public mutating func set(_ key: String, to value: String, local: String?) {
     if originals[key] == nil { originals[key] = local ?? "" }
     values[key] = value
@@ -39,9 +39,9 @@ public struct ClusterSettings: Hashable, Sendable {
   ) {
     var result: (changes: [String: String], overrides: [String]) = ([:], [])
     for (key, value) in values.sorted(by: <) {
-      let own = local[key] ?? ""
-      if own == value { continue }
-      if own.isEmpty || (inherited[key] ?? [originals[key] ?? ""]).contains(own) {
+      let localValue = local[key] ?? ""
+      if localValue == value { continue }
+      if localValue.isEmpty || (inherited[key] ?? [originals[key] ?? ""]).contains(localValue) {
         result.changes[key] = value
       } else {
         result.overrides.append(key)
@@ -50,7 +50,7 @@ public struct ClusterSettings: Hashable, Sendable {
     return result
   }
 
-  /// Fails if the value is not one that `json` gives.
+  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let id = json?["id"]?.string, let values = Self.strings(json?["values"]),
       let originals = Self.strings(json?["originals"]), let files = Self.strings(json?["files"])

@@ -3,26 +3,26 @@ public import CEL
 public import JSON
 import Objects
 
-/// The values that the expressions about one request read. They are made once for all of them.
+/// The input values for the expressions that evaluate one request. They are built once and shared.
 public struct ExpressionInputs {
   fileprivate var values: [String: Value]
 
-  /// `namespace` is nil for an object of the whole cluster.
+  /// `namespace` is nil for a cluster-scoped object.
   public init(
     _ versioned: VersionedRequest, namespace: JSONObject?, authorizer: AuthorizerQuery.Authorizer?
   ) {
     let request = versioned.request
     values = [
-      "object": Value(request.object), "oldObject": Value(request.old), "params": .null,
+      "object": Value(request.object), "oldObject": Value(request.oldObject), "params": .null,
       "request": Value(versioned.attributes), "namespaceObject": Value(namespace),
     ]
     guard let authorizer else { return }
-    var question = AuthorizerQuery()
-    (question.group, question.resource) = (request.resource.group, request.resource.plural)
-    (question.subresource, question.namespace) = (request.subresource, request.namespace)
-    question.name = request.name
+    var query = AuthorizerQuery()
+    (query.group, query.resource) = (request.resource.group, request.resource.plural)
+    (query.subresource, query.namespace) = (request.subresource, request.namespace)
+    query.name = request.name
     values["authorizer"] = .authorizer(authorizer)
-    values["authorizer.requestResource"] = .resourceCheck(question, authorizer)
+    values["authorizer.requestResource"] = .resourceCheck(query, authorizer)
   }
 
   public func with(params: JSONObject?) -> ExpressionInputs {
@@ -38,7 +38,7 @@ extension Value {
   }
 }
 
-/// Says why an expression has no value, in the words that the user gets.
+/// The user-facing reason why an expression could not be evaluated.
 public struct ExpressionFailure: Error, Equatable, Sendable {
   public let text: String
 
@@ -48,14 +48,14 @@ public struct ExpressionFailure: Error, Equatable, Sendable {
 }
 
 /// Evaluates expressions that share a budget and a policy's variables.
-struct ExpressionRun {
+struct ExpressionEvaluator {
   private var values: [String: Value]
   private var budget: UInt64
   private let variables: [NamedExpression]
-  /// The variables that have been evaluated, by their places.
-  private var known: [Int: Result<Value, EvaluationError>] = [:]
+  /// The results of the variables that have been evaluated, by index.
+  private var evaluatedVariables: [Int: Result<Value, CELRuntimeError>] = [:]
 
-  /// These are Kubernetes' limits, in CEL's units of cost.
+  /// Kubernetes' limits, in CEL cost units.
   enum Budget {
     static let expression: UInt64 = 1_000_000
     static let conditions: UInt64 = 2_500_000
@@ -69,11 +69,11 @@ struct ExpressionRun {
   }
 
   mutating func value(of expression: AdmissionExpression) throws(ExpressionFailure) -> Value {
-    if let fault = expression.fault {
-      throw ExpressionFailure(text: "compilation error: \(fault.text)")
+    if let compileError = expression.compileError {
+      throw ExpressionFailure(text: "compilation error: \(compileError.text)")
     }
-    for place in unknownVariables(of: expression) {
-      known[place] = evaluate(variables[place].expression)
+    for index in unevaluatedVariables(of: expression) {
+      evaluatedVariables[index] = evaluate(variables[index].expression)
     }
     switch evaluate(expression) {
     case .success(let value): return value
@@ -83,29 +83,30 @@ struct ExpressionRun {
     }
   }
 
-  /// A variable reads only those before it, so they can be evaluated in this order.
-  private func unknownVariables(of expression: AdmissionExpression) -> [Int] {
+  /// Returns the variables that must be evaluated first, in order. A variable only reads earlier
+  /// ones.
+  private func unevaluatedVariables(of expression: AdmissionExpression) -> [Int] {
     var found: Set<Int> = []
     var pending = expression.variables
-    while let place = pending.popLast() {
-      guard known[place] == nil, found.insert(place).inserted else { continue }
-      pending += variables[place].expression.variables
+    while let index = pending.popLast() {
+      guard evaluatedVariables[index] == nil, found.insert(index).inserted else { continue }
+      pending += variables[index].expression.variables
     }
     return found.sorted()
   }
 
-  /// A variable that has failed is left unset. Its error then counts only if the evaluation gets to
-  /// it, as `has(object.data) && variables.size > 0` expects.
-  private mutating func evaluate(_ source: AdmissionExpression) -> Result<Value, EvaluationError> {
+  /// A variable whose evaluation failed is left unset, so its error only counts if the expression
+  /// actually reads it, as `has(object.data) && variables.size > 0` expects.
+  private mutating func evaluate(_ source: AdmissionExpression) -> Result<Value, CELRuntimeError> {
     guard let expression = source.expression else {
-      return .failure(.failed(source.fault?.text ?? ""))
+      return .failure(.failed(source.compileError?.text ?? ""))
     }
     var fields: [(name: String, value: Value)] = []
     var errors: [String: String] = [:]
-    for place in source.variables {
-      let name = variables[place].name
+    for index in source.variables {
+      let name = variables[index].name
       values["variables.\(name)"] = nil
-      switch known[place] {
+      switch evaluatedVariables[index] {
       case .success(let value)?:
         values["variables.\(name)"] = value
         fields.append((name, value))
@@ -119,17 +120,17 @@ struct ExpressionRun {
       values["variables"] = .map(ValueMap(fields: fields))
     }
     let allowed = min(budget, Budget.expression)
-    var left = allowed
-    defer { budget -= allowed - left }
+    var remaining = allowed
+    defer { budget -= allowed - remaining }
     do {
-      return .success(try expression.evaluate(values, budget: &left))
+      return .success(try expression.evaluate(values, budget: &remaining))
     } catch {
-      return .failure(errors[error.description].map(EvaluationError.failed) ?? error)
+      return .failure(errors[error.description].map(CELRuntimeError.failed) ?? error)
     }
   }
 }
 
-/// A variable, a match condition or an audit annotation.
+/// A variable, match condition or audit annotation.
 public struct NamedExpression: Sendable {
   public let name: String
   public let expression: AdmissionExpression

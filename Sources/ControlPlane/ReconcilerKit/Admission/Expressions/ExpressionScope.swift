@@ -1,18 +1,18 @@
 import Base
 import CEL
 
-/// The names that an expression of admission may use, with their types.
+/// The names that an admission expression may use, with their types.
 ///
-/// A policy's variable `a` is declared as `variables.a`. An expression so tells which variables it
-/// reads, and no others have to be evaluated.
+/// A policy's variable `a` is declared as `variables.a`. The compiled expression then reports which
+/// variables it reads, and only those are evaluated.
 struct ExpressionScope {
-  private(set) var declared: [String: ValueType]
+  private(set) var declared: [String: CELType]
   var library = Library.admission
-  private var places: [String: Int] = [:]
-  private var variableTypes: [String: ValueType] = [:]
+  private var variableIndexes: [String: Int] = [:]
+  private var variableTypes: [String: CELType] = [:]
 
   /// `params` is nil for a webhook, and for a policy without a `paramKind`.
-  init(object: ValueType = .dyn, params: ValueType? = nil) {
+  init(object: CELType = .dyn, params: CELType? = nil) {
     declared = [
       "object": object, "oldObject": object, "request": Self.request,
       "namespaceObject": Self.namespace, "authorizer": .authorizer,
@@ -21,7 +21,8 @@ struct ExpressionScope {
     declared["params"] = params
   }
 
-  /// A message is shown to the user, and must not tell what others may do.
+  /// The scope for message expressions. A message is shown to the user, so it must not reveal
+  /// authorization decisions.
   var withoutAuthorizer: ExpressionScope {
     var scope = self
     scope.declared["authorizer"] = nil
@@ -29,67 +30,68 @@ struct ExpressionScope {
     return scope
   }
 
-  /// Declares `variables`, as yet without fields.
-  mutating func openVariables() { declared["variables"] = Self.variables([:]) }
+  /// Declares `variables`, initially without fields.
+  mutating func declareVariablesObject() { declared["variables"] = Self.variables([:]) }
 
-  mutating func declare(variable name: String, _ type: ValueType, at place: Int) {
+  mutating func declare(variable name: String, _ type: CELType, at index: Int) {
     // Otherwise the old type would share the dictionary, and each variable would copy it.
     declared["variables"] = nil
     variableTypes[name] = type
     declared["variables"] = Self.variables(variableTypes)
     declared["variables.\(name)"] = type
-    places["variables.\(name)"] = place
+    variableIndexes["variables.\(name)"] = index
   }
 
-  /// Returns the places of the policy's variables among the names that an expression reads.
-  func places(of names: Set<String>) -> [Int] {
-    (names.contains("variables") ? places.map(\.value) : names.compactMap { places[$0] }).sorted()
+  /// Returns the indexes of the policy variables among the names that an expression reads.
+  func indexes(of names: Set<String>) -> [Int] {
+    (names.contains("variables")
+      ? variableIndexes.map(\.value) : names.compactMap { variableIndexes[$0] }).sorted()
   }
 
-  private static func variables(_ fields: [String: ValueType]) -> ValueType {
+  private static func variables(_ fields: [String: CELType]) -> CELType {
     .object(name: "kubernetes.variables", fields: fields)
   }
 
   // MARK: - Kubernetes' types
 
   private static func type(
-    _ name: String, texts: [String], _ others: [String: ValueType] = [:]
-  ) -> ValueType {
+    _ name: String, stringFields: [String], _ others: [String: CELType] = [:]
+  ) -> CELType {
     var fields = others
-    for text in texts { fields[text] = .string }
+    for text in stringFields { fields[text] = .string }
     return .object(name: "kubernetes.\(name)", fields: fields)
   }
 
-  private static let request: ValueType = {
-    let kind = type("GroupVersionKind", texts: ["group", "version", "kind"])
-    let resource = type("GroupVersionResource", texts: ["group", "version", "resource"])
+  private static let request: CELType = {
+    let kind = type("GroupVersionKind", stringFields: ["group", "version", "kind"])
+    let resource = type("GroupVersionResource", stringFields: ["group", "version", "resource"])
     let user = type(
-      "UserInfo", texts: ["username", "uid"],
+      "UserInfo", stringFields: ["username", "uid"],
       ["groups": .list(.string), "extra": .map(.string, .list(.string))])
     return type(
       "AdmissionRequest",
-      texts: ["subResource", "requestSubResource", "name", "namespace", "operation"],
+      stringFields: ["subResource", "requestSubResource", "name", "namespace", "operation"],
       [
         "kind": kind, "requestKind": kind, "resource": resource, "requestResource": resource,
         "userInfo": user, "dryRun": .bool, "options": .dyn,
       ])
   }()
 
-  private static let namespace: ValueType = {
+  private static let namespace: CELType = {
     let metadata = type(
       "NamespaceMetadata",
-      texts: ["name", "generateName", "namespace", "uid", "resourceVersion"],
+      stringFields: ["name", "generateName", "namespace", "uid", "resourceVersion"],
       [
         "labels": .map(.string, .string), "annotations": .map(.string, .string),
         "creationTimestamp": .dyn, "deletionTimestamp": .dyn, "deletionGracePeriodSeconds": .int,
         "generation": .int, "finalizers": .list(.string),
       ])
     return type(
-      "Namespace", texts: [],
+      "Namespace", stringFields: [],
       [
         "metadata": metadata,
-        "spec": type("NamespaceSpec", texts: [], ["finalizers": .list(.string)]),
-        "status": type("NamespaceStatus", texts: ["phase"], ["conditions": .list(.dyn)]),
+        "spec": type("NamespaceSpec", stringFields: [], ["finalizers": .list(.string)]),
+        "status": type("NamespaceStatus", stringFields: ["phase"], ["conditions": .list(.dyn)]),
       ])
   }()
 }

@@ -4,7 +4,7 @@ public import Objects
 
 /// Applies the JSON patch of a mutating webhook.
 public enum WebhookPatch {
-  /// Returns the patched object as a decoder of its kind reads it, so without unknown fields.
+  /// Returns the patched object, decoded as its kind, so without unknown fields.
   ///
   /// Throws an internal error for an invalid patch. The failure policy does not apply, because the
   /// webhook has responded.
@@ -20,7 +20,7 @@ public enum WebhookPatch {
     let result: JSONValue
     var operations: [JSONPatch.Operation] = []
     do throws(JSONPatchError) {
-      // A webhook in Go writes an empty list of operations as null.
+      // A webhook written in Go encodes an empty list of operations as null.
       if !document.isNull { operations = try JSONPatch(document).operations }
       result = try JSONPatch(operations).apply(to: .object(object))
     } catch {
@@ -62,7 +62,7 @@ public enum WebhookPatch {
     case .malformed(let index, let member):
       return "operation \(index) of the webhook's patch has no valid \"\(member)\""
     case .unknownOperation(_, let name): return "Unexpected kind: \(name)"
-    case .failed(let index, .nothingThere(let path)), .failed(let index, .noPlace(let path)):
+    case .failed(let index, .pathNotFound(let path)), .failed(let index, .invalidIndex(let path)):
       guard case .remove = operations[index] else {
         return "operation does not apply: doc is missing path: \"\(text(of: path))\": missing value"
       }
@@ -73,7 +73,7 @@ public enum WebhookPatch {
     case .failed(_, .movedIntoItself(let path)):
       return "\(text(of: path)) cannot be moved into itself"
     case .failed(_, .tooDeep): return "the webhook's patch nests the object too deeply"
-    case .failed(_, .copiesTooMuch): return "the webhook's patch copies too much data"
+    case .failed(_, .copyLimitExceeded): return "the webhook's patch copies too much data"
     }
   }
 }

@@ -1,6 +1,7 @@
 import Objects
 
-/// Scores how full a node would be with a pod. No other node bears on these scores.
+/// Scores a node's resource utilization with a pod added. These scores do not depend on other
+/// nodes.
 struct ResourceScores: Equatable {
   var strategy = Strategy.leastAllocated
   var resources = [Resource(name: "cpu", weight: 1), Resource(name: "memory", weight: 1)]
@@ -8,7 +9,8 @@ struct ResourceScores: Equatable {
   enum Strategy: Hashable {
     case leastAllocated
     case mostAllocated
-    /// RequestedToCapacityRatio: a broken line through points of rising utilization.
+    /// RequestedToCapacityRatio: a piecewise linear function through points of increasing
+    /// utilization.
     case ratio([Point])
   }
 
@@ -23,11 +25,11 @@ struct ResourceScores: Equatable {
     let weight: Int64
   }
 
-  /// Fuller nodes are better.
+  /// Whether fuller nodes score higher (bin packing).
   var packs: Bool { score(at: Score.max) > score(at: 0) }
 
   /// NodeResourcesFit: the weighted mean of the resources' scores.
-  func fit(_ pod: PodDemands, on node: NodeState) -> Int64 {
+  func fit(_ pod: PodRequirements, on node: NodeState) -> Int64 {
     var (sum, weights) = (Int64(0), Int64(0))
     for resource in resources {
       guard let utilization = Self.utilization(of: resource.name, pod, node) else { continue }
@@ -37,33 +39,35 @@ struct ResourceScores: Equatable {
     return weights == 0 ? 0 : sum / weights
   }
 
-  /// NodeResourcesBalancedAllocation: processor and memory are taken to like shares. The deviation
-  /// of two numbers is half their distance. A pod that asks for neither does not mind.
-  static func balance(_ pod: PodDemands, on node: NodeState) -> Int64 {
+  /// NodeResourcesBalancedAllocation: prefers similar CPU and memory utilization. The standard
+  /// deviation of two numbers is half their difference. A pod that requests neither scores 0.
+  static func balance(_ pod: PodRequirements, on node: NodeState) -> Int64 {
     guard pod.requests.cpuMilli > 0 || pod.requests.memoryBytes > 0 else { return 0 }
     let cpu = Score.share(
       saturatingSum(node.requested.cpuMilli, pod.requests.cpuMilli),
-      of: node.facts.allocatable.cpuMilli)
+      of: node.info.allocatable.cpuMilli)
     let memory = Score.share(
       saturatingSum(node.requested.memoryBytes, pod.requests.memoryBytes),
-      of: node.facts.allocatable.memoryBytes)
+      of: node.info.allocatable.memoryBytes)
     return Score.max - abs(cpu - memory) / 2
   }
 
-  /// Returns nil for what the node does not have, and for an extended resource that the pod does
-  /// not ask for.
-  private static func utilization(of name: String, _ pod: PodDemands, _ node: NodeState) -> Int64? {
-    let all = node.facts.allocatable.amount(ofAny: name)
-    let taken: Int64
+  /// Returns nil for a resource that the node lacks, and for an extended resource that the pod does
+  /// not request.
+  private static func utilization(of name: String, _ pod: PodRequirements, _ node: NodeState)
+    -> Int64?
+  {
+    let allocatable = node.info.allocatable.amount(ofAny: name)
+    let used: Int64
     switch name {
-    case "cpu": taken = saturatingSum(node.scoredCPUMilli, pod.scoredCPUMilli)
-    case "memory": taken = saturatingSum(node.scoredMemoryBytes, pod.scoredMemoryBytes)
+    case "cpu": used = saturatingSum(node.scoredCPUMilli, pod.scoredCPUMilli)
+    case "memory": used = saturatingSum(node.scoredMemoryBytes, pod.scoredMemoryBytes)
     default:
-      let asked = pod.requests.amount(ofAny: name)
-      guard asked > 0 || name == "ephemeral-storage" else { return nil }
-      taken = saturatingSum(node.requested.amount(ofAny: name), asked)
+      let requested = pod.requests.amount(ofAny: name)
+      guard requested > 0 || name == "ephemeral-storage" else { return nil }
+      used = saturatingSum(node.requested.amount(ofAny: name), requested)
     }
-    return all > 0 ? Score.share(taken, of: all) : nil
+    return allocatable > 0 ? Score.share(used, of: allocatable) : nil
   }
 
   private func score(at utilization: Int64) -> Int64 {
@@ -83,7 +87,7 @@ struct ResourceScores: Equatable {
 }
 
 extension ResourceAmounts {
-  /// Returns the amount of any resource by its name; that of `cpu` is in thousandths.
+  /// Returns the amount of any resource by name. `cpu` is in millicores.
   func amount(ofAny name: String) -> Int64 {
     switch name {
     case "cpu": cpuMilli

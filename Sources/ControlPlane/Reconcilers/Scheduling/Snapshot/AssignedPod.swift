@@ -1,65 +1,65 @@
 import Base
 import Objects
 
-/// A pod that takes room on a node, or for which a plan holds room there.
+/// A pod that uses capacity on a node, or for which a plan has reserved capacity.
 struct AssignedPod {
   var pod: StoredObject
   let name: String
-  let demands: PodDemands
+  let requirements: PodRequirements
   let priority: Int64
-  let cohort: Cohort
+  let podClass: PodClass
   let siblings: Siblings?
   let group: PodGroup.Name?
 
-  /// `standing` is for a pod that is not being deleted.
-  init(_ pod: StoredObject, standing: Cohort.Standing = .staying) {
-    let (meta, facts) = (pod.meta, pod.pod)
+  /// `state` applies unless the pod is being deleted.
+  init(_ pod: StoredObject, state: PodClass.State = .active) {
+    let (meta, info) = (pod.meta, pod.pod)
     (self.pod, name) = (pod, pod.objectKey?.name ?? "")
-    demands = facts?.demands ?? .none
-    priority = facts?.priority ?? 0
-    cohort = Cohort(
-      namespace: meta.namespace, labels: meta.labels, neighbours: facts?.neighbours,
-      standing: meta.isBeingDeleted ? .leaving : standing)
+    requirements = info?.requirements ?? .none
+    priority = info?.priority ?? 0
+    podClass = PodClass(
+      namespace: meta.namespace, labels: meta.labels, interPodTerms: info?.affinityRules,
+      state: meta.isBeingDeleted ? .terminating : state)
     siblings = Siblings(meta)
     group = PodGroup(meta)?.name
   }
 
-  /// Returns nil for a pod that has no node or has ended.
+  /// Returns nil for a pod that is not bound or is in a terminal phase.
   init?(bound pod: StoredObject?) {
-    guard let pod, let facts = pod.pod, !facts.node.isEmpty, !facts.hasEnded else { return nil }
+    guard let pod, let info = pod.pod, !info.node.isEmpty, !info.isTerminal else { return nil }
     self.init(pod)
   }
 
-  /// Empty while room is only held for the pod.
-  var node: String { pod.ties.node }
+  /// The node's name, or empty while the pod is only assumed.
+  var node: String { pod.indexFields.node }
 
-  /// Tells whether both mean the same to every other pod.
-  func isAlike(_ other: AssignedPod) -> Bool {
-    node == other.node && demands == other.demands && priority == other.priority
-      && cohort == other.cohort && siblings == other.siblings && group == other.group
+  /// Returns whether both pods have the same effect on the scheduling of other pods.
+  func isEquivalent(_ other: AssignedPod) -> Bool {
+    node == other.node && requirements == other.requirements && priority == other.priority
+      && podClass == other.podClass && siblings == other.siblings && group == other.group
   }
 }
 
-/// Pods that no affinity and no spread constraint can tell apart. A term is matched against each
-/// cohort, and not against each pod.
-final class Cohort: Hashable, Sendable {
+/// A class of pods that no affinity or spread constraint can distinguish. Terms are matched once
+/// per class instead of once per pod.
+final class PodClass: Hashable, Sendable {
   let namespace: String
   let labels: [String: String]
-  let neighbours: PodNeighbours?
-  let standing: Standing
-  /// Computed once, because a cohort is a member of many sets.
+  let interPodTerms: PodAffinityRules?
+  let state: State
+  /// The hash, computed once because a class is a member of many sets.
   private let digest = Memo<Int>()
 
-  init(namespace: String, labels: [String: String], neighbours: PodNeighbours?, standing: Standing)
+  init(namespace: String, labels: [String: String], interPodTerms: PodAffinityRules?, state: State)
   {
     (self.namespace, self.labels) = (namespace, labels)
-    (self.neighbours, self.standing) = (neighbours, standing)
+    (self.interPodTerms, self.state) = (interPodTerms, state)
   }
 
-  static func == (left: Cohort, right: Cohort) -> Bool {
+  static func == (left: PodClass, right: PodClass) -> Bool {
     left === right
-      || left.standing == right.standing && left.namespace == right.namespace
-        && left.labels == right.labels && left.neighbours == right.neighbours
+      || left.state == right.state && left.namespace == right.namespace
+        && left.labels == right.labels && left.interPodTerms == right.interPodTerms
   }
 
   func hash(into hasher: inout Hasher) {
@@ -67,29 +67,29 @@ final class Cohort: Hashable, Sendable {
       var hasher = Hasher()
       hasher.combine(namespace)
       hasher.combine(labels)
-      hasher.combine(neighbours)
+      hasher.combine(interPodTerms)
       return hasher.finalize()
     }
     hasher.combine(digest)
   }
 
-  enum Standing {
-    case staying
-    /// The pod is being deleted.
-    case leaving
-    /// The pod waits for its victims to go. Others keep away from it, but cannot rely on it.
+  enum State {
+    case active
+    case terminating
+    /// The pod waits for its victims to terminate. It counts for anti-affinity, but not for
+    /// required affinity.
     case nominated
   }
 }
 
-/// Pods that do the same work, so that losing one node must not lose them all.
+/// Pods that do the same work, and are spread so that one node failure does not affect all of them.
 enum Siblings: Hashable {
-  /// Those of one controller.
+  /// The pods of one controller.
   case owner(uid: String)
-  /// Pods without a controller: those of a namespace with the same labels.
+  /// Pods without a controller that have the same namespace and labels.
   case labels([String: String], namespace: String)
 
-  /// Nil for a pod that is like no other.
+  /// Returns nil for a pod without a controller and without labels.
   init?(_ pod: ObjectMeta) {
     if let owner = pod.controller {
       self = .owner(uid: owner.uid)

@@ -2,12 +2,13 @@ import Base
 public import Objects
 public import ReconcilerKit
 
-/// Binds claims to volumes and keeps the phases of both.
+/// Binds claims to volumes, and maintains the phases of both.
 ///
 ///     claim:   Pending --> Bound <--> Lost
 ///     volume:  Pending --> Available --> Bound --> Released --> Failed
 ///
-/// One transaction makes a claim and its volume name each other, and a second one sets both phases.
+/// One transaction sets the references between a claim and its volume, and a second one sets both
+/// phases.
 public struct VolumeBinder: Reconciler {
   public let name = "persistentvolume-binder"
   public let eventSource = "persistentvolume-controller"
@@ -19,21 +20,23 @@ public struct VolumeBinder: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey else { return [] }
     func members(_ group: ObjectGroup) -> [WorkKey] {
       view.members(of: group).map { .key($0.key) }
     }
     switch key.kind {
-    case .persistentVolumeClaim: return [.object(key)] + members(.volumes(naming: key))
+    case .persistentVolumeClaim: return [.object(key)] + members(.volumes(referencing: key))
     case .persistentVolume:
-      // The plan of a free volume looks for a claim, so it does not wake every unbound one.
-      let takers: [WorkKey] = PersistentVolume(new)?.claimKey.map { [.object($0)] } ?? []
-      return [.object(key)] + members(.claims(naming: key.name)) + takers
+      // A free volume's own plan looks for a claim, so the unbound claims are not queued.
+      let candidates: [WorkKey] = PersistentVolume(new)?.claimKey.map { [.object($0)] } ?? []
+      return [.object(key)] + members(.claims(referencing: key.name)) + candidates
     case .storageClass: return members(.unboundClaims)
-    // Events expire, and a claim that still waits must still say why.
+    // Events expire, and a claim that is still waiting must still show the reason.
     case .event where new == nil:
-      return VolumeClaim(old?.subject(in: view)).map { [.object($0.key)] } ?? []
+      return VolumeClaim(old?.involvedObject(in: view)).map { [.object($0.key)] } ?? []
     default: return []
     }
   }
@@ -48,21 +51,22 @@ public struct VolumeBinder: Reconciler {
     return plan == .nothing && volume.isFree ? offer(volume, in: view, context: context) : plan
   }
 
-  /// Binds one claim that the free volume satisfies. The claim may take a volume that fits better,
-  /// so this one is planned again.
+  /// Binds one claim that the free volume satisfies. The claim may choose a better fitting volume,
+  /// so this volume is requeued.
   private func offer(_ volume: PersistentVolume, in view: ClusterView, context: PlanContext) -> Plan
   {
     func binding(_ object: StoredObject) -> ClaimBinding? {
       VolumeClaim(object).map { ClaimBinding(claim: $0, view: view, context: context) }
     }
     // Volumes that are created together choose among several claims, to avoid conflicts.
-    let takers = view.first(16, of: .unboundClaims) {
+    let candidates = view.first(16, of: .unboundClaims) {
       binding($0)?.isBindable(given: volume) == true
     }
-    guard !takers.isEmpty,
-      var plan = binding(takers[Int(CRC32C.checksum(volume.object.keyBytes)) % takers.count])?.plan
+    guard !candidates.isEmpty,
+      var plan = binding(
+        candidates[Int(CRC32C.checksum(volume.object.keyBytes)) % candidates.count])?.plan
     else { return .nothing }
-    if !plan.steps.isEmpty { plan.lookAgain = .zero }
+    if !plan.steps.isEmpty { plan.requeueAfter = .zero }
     return plan
   }
 }

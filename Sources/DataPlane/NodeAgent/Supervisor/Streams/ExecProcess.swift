@@ -4,14 +4,14 @@ import NodeAgentCore
 import Objects
 
 /// A command that one client runs in a container. Its output is read only as fast as the client
-/// takes it, and it keeps running when the client disconnects.
+/// reads it, and it keeps running when the client disconnects.
 final class ExecProcess: StreamTarget {
   private(set) var input: ContainerInput?
-  let takesInput = true
+  let acceptsInput = true
   private let context: SupervisorContext
-  /// Nil once the client has left.
+  /// Nil after the client has disconnected.
   private var session: ClientSession?
-  /// Nil before the process is made and after its end.
+  /// Nil before the process is created and after it exits.
   private var pid: Int32?
   private var outputs: [ContainerOutput] = []
 
@@ -21,31 +21,35 @@ final class ExecProcess: StreamTarget {
   }
 
   func start(_ request: StreamRequest, by driver: any ContainerDriver) throws(HostFailure) {
-    let size = session?.firstSize ?? (0, 0)
-    // Index 0 is the input, as in a process; the pipe's other end is the supervisor's.
-    let wanted = request.isTerminal ? [] : [request.hasInput, request.hasOutput, request.hasErrors]
+    let size = session?.initialSize ?? (0, 0)
+    // The indexes are the standard descriptor numbers. The supervisor keeps the other end of each
+    // pipe.
+    let requested =
+      request.isTerminal ? [] : [request.hasInput, request.hasOutput, request.hasErrors]
     let pipes = try trying(to: "create the command's standard streams") { () throws(Errno) in
-      try wanted.map { isWanted throws(Errno) in isWanted ? try SharedDescriptor.pipe() : nil }
+      try requested.map { isRequested throws(Errno) in
+        isRequested ? try SharedDescriptor.pipe() : nil
+      }
     }
-    let theirs = pipes.enumerated().map { $0 == 0 ? $1?.reader : $1?.writer }
-    let ours = pipes.enumerated().map { $0 == 0 ? $1?.writer : $1?.reader }
-    let wiring: Wiring =
-      request.isTerminal ? .terminal(columns: size.0, rows: size.1) : .descriptors(theirs)
-    try driver.run(request.command, wiring) { [self] outcome in
+    let childEnds = pipes.enumerated().map { $0 == 0 ? $1?.reader : $1?.writer }
+    let supervisorEnds = pipes.enumerated().map { $0 == 0 ? $1?.writer : $1?.reader }
+    let stdio: StandardIO =
+      request.isTerminal ? .terminal(columns: size.0, rows: size.1) : .descriptors(childEnds)
+    try driver.run(request.command, stdio) { [self] outcome in
       switch outcome {
       case .success(let launch):
-        began(launch.pid, launch.terminal.map { [$0, $0, nil] } ?? ours)
+        processStarted(launch.pid, launch.terminal.map { [$0, $0, nil] } ?? supervisorEnds)
         if ContainerControl.Exec(request.command).isDetached { session?.finish(.exited(code: 0)) }
       case .failure(let failure): session?.finish(.failed(failure.message))
       }
     }
   }
 
-  private func began(_ pid: Int32, _ ends: [SharedDescriptor?]) {
+  private func processStarted(_ pid: Int32, _ ends: [SharedDescriptor?]) {
     do throws(Errno) {
       if let writer = ends[0] { input = try ContainerInput(writer, loop: context.loop) }
-      input?.onRoom = { [weak self] in self?.session?.resumeInput() }
-      for case (let reader?, let stream) in zip(ends.dropFirst(), ContainerLog.Stream.allCases) {
+      input?.onWritable = { [weak self] in self?.session?.resumeInput() }
+      for case (let reader?, let stream) in zip(ends.dropFirst(), CRILogEncoder.Stream.allCases) {
         outputs.append(
           try ContainerOutput(reader.file.duplicate(), loop: context.loop) { [weak self] bytes, _ in
             self?.session?.send(bytes, from: stream)
@@ -57,7 +61,7 @@ final class ExecProcess: StreamTarget {
     self.pid = pid
     context.children.watch(pid) { [self] exit in
       self.pid = nil
-      // Processes that it left in the background may hold its streams for ever.
+      // Its background processes may keep its streams open forever.
       for output in outputs { output.detach() }
       session?.finish(.exited(code: exit.shellCode))
     }
@@ -67,7 +71,7 @@ final class ExecProcess: StreamTarget {
   /// Kills the command with its process group.
   func kill() {
     guard let pid else { return }
-    context.tolerating("kill a command") { try Process.signalGroup(pid, .kill) }
+    context.tryOrLog("kill a command") { try Process.signalGroup(pid, .kill) }
   }
 
   func inputEnded(of session: ClientSession) {
@@ -84,13 +88,13 @@ final class ExecProcess: StreamTarget {
     }
   }
 
-  func left(_ session: ClientSession) {
+  func sessionEnded(_ session: ClientSession) {
     self.session = nil
     hangUp()
   }
 
-  /// Closing a terminal sends SIGHUP, which lets a shell end its jobs and spares those of `nohup`.
-  /// Without a terminal the command gets the remaining input, and its output is discarded.
+  /// Closing a terminal sends SIGHUP, which lets a shell end its jobs except those under `nohup`.
+  /// Without a terminal, the command gets the remaining input, and its output is discarded.
   private func hangUp() {
     if input?.isTerminal == true {
       input?.close()

@@ -2,7 +2,7 @@ import EventLoop
 import NodeAgentCore
 import Objects
 
-/// Blocking access, from worker threads, to what CSI calls need from the agent's loop.
+/// Gives worker threads blocking access to the CSI drivers and API data on the agent's loop.
 struct CSIServices: Sendable {
   let client: PluginClient
   let registry: LoopBound<PluginRegistry>
@@ -26,8 +26,8 @@ struct CSIServices: Sendable {
     return try client.wait { apiServer.value.secret(key, completion: $0) }.get()
   }
 
-  func tokens(_ requests: [TokenRequest]) throws(HostFailure) -> [TokenRequest: AccountToken] {
-    var tokens: [TokenRequest: AccountToken] = [:]
+  func tokens(_ requests: [PodTokenRequest]) throws(HostFailure) -> [PodTokenRequest: IssuedToken] {
+    var tokens: [PodTokenRequest: IssuedToken] = [:]
     for request in requests {
       tokens[request] = try client.wait { apiServer.value.token(request, completion: $0) }.get()
     }

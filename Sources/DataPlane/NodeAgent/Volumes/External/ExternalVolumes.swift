@@ -7,15 +7,15 @@ import Objects
 /// Mounts and unmounts NFS and CSI volumes. Every call blocks, and can be interrupted and repeated.
 ///
 ///     NodeStageVolume --> NodePublishVolume --> NodeUnpublishVolume --> NodeUnstageVolume
-///     for the first pod   for each pod          at the pod's teardown   for the order `release`
+///     for the first pod   for each pod          at the pod's teardown   on a `release` request
 ///
 /// The mount points are in the kubelet's directory. A pod's directory has only links to them, so
-/// removing it cannot reach a volume's files.
+/// removing it cannot delete a volume's files.
 final class ExternalVolumes: Sendable {
   private let node: NodeDirectory
   private let kubelet: KubeletDirectory
   private let services: CSIServices
-  /// By the name of the order. CSI allows one call at a time for a volume, so each has a lock.
+  /// The states by attachment name. CSI allows one call at a time for a volume, so each has a lock.
   private let states = Guarded([String: Guarded<State>]())
 
   /// The in-memory state of a CSI volume.
@@ -44,7 +44,8 @@ final class ExternalVolumes: Sendable {
 
   func mount(_ request: MountRequest) throws(HostFailure) {
     let pod = PodDirectory("\(node.podsPath)/\(request.podUID)")
-    var target = HostPath(kubelet.onHost(request.target), request.isBlock ? .blockDevice : .folder)
+    var target = HostPath(
+      kubelet.onHost(request.target), request.isBlock ? .blockDevice : .directory)
     try kubelet.share()
     let record = { () throws(HostFailure) in
       let record = MountRecord(path: request.target, of: request.csi)
@@ -57,7 +58,8 @@ final class ExternalVolumes: Sendable {
       try NFSMount(path: target.path)
         .mount(export, options: request.options, isReadOnly: request.isReadOnly)
     case .csi(let volume):
-      // Without a record, a pod whose driver is missing can be deleted.
+      // Look up the driver before writing the record, so that a pod whose driver is missing can be
+      // deleted.
       let driver = try services.driver(of: volume.id)
       try withState(of: volume.attachment) { state throws(HostFailure) in
         if !state.isStaged { try stage(volume, request, by: driver) }
@@ -93,13 +95,14 @@ final class ExternalVolumes: Sendable {
       tokens: try services.tokens(volume.tokens))
     try record()
     // The driver creates the mount point itself.
-    try makeDirectory(Files.folder(of: request.target))
+    try makeDirectory(Files.directory(of: request.target))
     try services.client.send(call, to: driver.socket)
   }
 
   private func makeDirectory(_ name: String) throws(HostFailure) {
     let path = kubelet.onHost(name)
-    try trying(to: "create \(path)") { () throws(Errno) in try Files.makeFolders(path, mode: 0o750)
+    try trying(to: "create \(path)") { () throws(Errno) in
+      try Files.makeDirectories(path, mode: 0o750)
     }
   }
 
@@ -150,11 +153,11 @@ final class ExternalVolumes: Sendable {
     try kubelet.removeMountPoint(record.path)
   }
 
-  // MARK: - Orders
+  // MARK: - Volume operations
 
-  func carryOut(_ order: VolumeOrder, forVolume name: String) -> VolumeOutcome {
+  func execute(_ operation: DesiredVolumeState, forVolume name: String) -> VolumeOutcome {
     do throws(HostFailure) {
-      guard case .use(let use) = order else { return try release(name) }
+      guard case .use(let use) = operation else { return try release(name) }
       return try use.expandedBytes.map { bytes throws(HostFailure) in try expand(name, to: bytes) }
         ?? .ready(path: kubelet.path)
     } catch {

@@ -3,18 +3,19 @@ import EventLoop
 import Linux
 import Netlink
 
-/// Tells when the host's own addresses, at which its node ports are served, may have changed.
+/// Reports when the host's addresses, on which node ports are served, may have changed.
 final class HostAddresses: EventSource {
   private let loop: EventLoop
   private let notifications: NetlinkSocket
   private let onChange: () -> Void
 
-  /// The loop holds the source until `close`. Call `read` afterwards, so as to miss no change.
+  /// The loop retains the source until `close`. Call `read` afterwards, so that no change is
+  /// missed.
   init(loop: EventLoop, onChange: @escaping () -> Void) throws(ProxyFailure) {
     self.loop = loop
     self.onChange = onChange
-    notifications = try trying(to: "open a netlink socket") { try NetlinkSocket(.route) }
-    try trying(to: "watch the host's addresses") {
+    notifications = try withProxyFailure(to: "open a netlink socket") { try NetlinkSocket(.route) }
+    try withProxyFailure(to: "watch the host's addresses") {
       for family in IPStack.families {
         try notifications.join(group: LinkAddress.notificationGroup(family))
       }
@@ -22,9 +23,9 @@ final class HostAddresses: EventSource {
     }
   }
 
-  /// Lists the addresses, without loopback and without the one that each pod's link has.
+  /// Returns the host's addresses, excluding loopback addresses and the address of each pod's link.
   static func read() throws(ProxyFailure) -> Set<IPAddress> {
-    try trying(to: "read the host's addresses") {
+    try withProxyFailure(to: "read the host's addresses") {
       var kernel = try NetlinkSocket(.route)
       let all = try IPStack.families.flatMap { try kernel.addresses($0) }
       return Set(all.filter(\.servesNodePorts).map(\.address))
@@ -34,13 +35,14 @@ final class HostAddresses: EventSource {
   func close() { loop.deregister(notifications.rawValue) }
 
   func ready(_ readiness: Epoll.Readiness) {
-    if takeNews() { onChange() }
+    if drainNotifications() { onChange() }
   }
 
-  /// A notification that was lost or cannot be read may have told of anything.
-  private func takeNews() -> Bool {
+  /// Reads the pending notifications, and returns whether an address may have changed. A lost or
+  /// unreadable notification counts as a change.
+  private func drainNotifications() -> Bool {
     do {
-      let (messages, isComplete) = try notifications.takePending()
+      let (messages, isComplete) = try notifications.receivePending()
       return try !isComplete || messages.contains { try LinkAddress($0).servesNodePorts }
     } catch {
       return true

@@ -17,21 +17,22 @@ final class WireGuardKeyPublisher {
   init(node: String, client: StoreClient, logger: Logger) {
     self.node = node
     caller = StoreCaller(client: client, logger: logger) { event in
-      guard case .answered(_, .refused(let status)) = event else { return }
+      guard case .completed(_, .rejected(let status)) = event else { return }
       logger.warn(
         "the store rejected this node's WireGuard public key; check the store role \"node\"",
         ["key": WireGuardKey.storeKey(node).text, "reason": status.text])
     }
   }
 
-  func take(_ batch: NetworkBatch) {
+  func apply(_ batch: NetworkBatch) {
     if let keys = batch.wireGuardKeys { stored = keys[node] }
   }
 
   /// Writes the key unless the store has it. Call this after each sync, which retries failures.
   func publish(_ key: WireGuardKey) {
     let now = Machine.now()
-    // Two proxies with the same node name would otherwise overwrite the key without pause.
+    // Rate-limit writes. Otherwise, two proxies with the same node name would overwrite the key
+    // continuously.
     guard key != stored, lastCall.map({ $0 + .seconds(1) <= now }) != false else { return }
     lastCall = now
     calls += 1

@@ -1,30 +1,31 @@
 public import Base
 public import Netlink
 
-/// Turns a node's table into commands for IPVS, and keeps track of the endpoints that drain.
+/// Converts a node's service table into IPVS commands, and tracks the draining endpoints.
 ///
-///                 leaves its row                no connection is left,
+///                 removed                       no connection is left,
 ///     weight n  ------------------>  weight 0  ------------------------>  deleted
-///               <------------------             or `drainTimeMax` is over
-///                   comes back
+///               <------------------             or `drainTimeMax` expires
+///                   added again
 ///
-/// UDP has no connection to finish, so its endpoints are deleted at once. The weight is all that
-/// the kernel keeps of a drain: a proxy that starts takes it up, and counts the time anew.
+/// UDP has no connections to drain, so its endpoints are deleted immediately. The kernel stores
+/// only the zero weight of a drain, so a restarted proxy resumes the drain with a new deadline.
 public struct IPVSPlan: Sendable {
   private let scheduler: IPVSScheduler
   private let serviceRange: IPRange
   private var broadcasts: Set<IPAddress> = []
-  /// The time at which each draining endpoint is deleted at the latest.
+  /// The deadline for deleting each draining endpoint.
   private var drains: [IPVSService.Key: [IPEndpoint: Instant]] = [:]
-  /// The time at which `endDrains` wants to be called.
+  /// The time at which `finishDrains` must be called.
   public private(set) var nextDue: Instant?
 
   public typealias Destinations = [IPVSService.Key: [IPVSDestination]]
 
-  /// This flag tells our services from those of other programs, even after a restart.
-  private static let ownFlag = IPVSService.Flags.spare
+  /// The flag that distinguishes the proxy's services from those of other programs, even after a
+  /// restart.
+  private static let ownerFlag = IPVSService.Flags.spare
   private static let drainTimeMax = Duration.seconds(15 * 60)
-  /// The kernel does not tell when a connection ends, so it is asked this often.
+  /// The polling interval for draining endpoints. The kernel does not report closed connections.
   private static let drainCheckInterval = Duration.seconds(1)
 
   public init(_ network: NodeNetwork, scheduler: IPVSScheduler) {
@@ -32,20 +33,20 @@ public struct IPVSPlan: Sendable {
     serviceRange = network.serviceRange
   }
 
-  /// Plans the removal of the services that a proxy has made.
+  /// Plans the removal of the services that a proxy created.
   public static func removal(from services: [IPVSService]) -> [IPVSCommand] {
-    services.filter { $0.flags.contains(ownFlag) }.map { .deleteService($0.key) }
+    services.filter { $0.flags.contains(ownerFlag) }.map { .deleteService($0.key) }
   }
 
-  /// Leaves out the endpoints at the broadcast addresses of the host's networks. The API cannot
-  /// know these, and IPVS would refuse them at every attempt. The next call must be `synchronize`.
-  public mutating func avoidBroadcasts(of networks: [IPRange]) {
+  /// Excludes endpoints at the broadcast addresses of the host's networks. The API server cannot
+  /// know these addresses, and IPVS always rejects them. The next call must be `synchronize`.
+  public mutating func excludeBroadcasts(of networks: [IPRange]) {
     let wide = networks.filter { $0.family == .v4 && $0.prefixLength < 31 }
     broadcasts = Set(wide.map(\.last))
   }
 
-  /// Plans the way from what the kernel holds to `table`. Another program's service stays, unless
-  /// it lies in the service range or at a frontend of the table.
+  /// Plans the changes from the kernel's state to `table`. Another program's service is kept,
+  /// unless it is in the Service CIDR or at a frontend of the table.
   public mutating func synchronize(
     _ services: [IPVSService], _ destinations: Destinations, with table: [Frontend: VirtualService],
     now: Instant
@@ -56,7 +57,8 @@ public struct IPVSPlan: Sendable {
       let key = service.key
       if table[Frontend(key.endpoint, key.transport)] != nil {
         found[key] = service
-      } else if service.flags.contains(Self.ownFlag) || serviceRange.contains(key.endpoint.address)
+      } else if service.flags.contains(Self.ownerFlag)
+        || serviceRange.contains(key.endpoint.address)
       {
         commands.append(.deleteService(key))
       }
@@ -64,14 +66,14 @@ public struct IPVSPlan: Sendable {
     drains = drains.filter { found[$0.key] != nil }
     for (frontend, row) in table.sortedRows() {
       let key = frontend.key
-      move(from: found[key], to: service(key, row), &commands)
-      move(key, from: destinations[key] ?? [], to: backends(of: row), now: now, &commands)
+      planUpdate(from: found[key], to: service(key, row), &commands)
+      planUpdate(key, from: destinations[key] ?? [], to: backends(of: row), now: now, &commands)
     }
     scheduleCheck(now: now)
     return commands
   }
 
-  /// Plans changes of a table that the kernel holds.
+  /// Plans incremental changes to a table that the kernel already has.
   public mutating func apply(_ changes: [TableChange], now: Instant) -> [IPVSCommand] {
     var commands: [IPVSCommand] = []
     for change in changes {
@@ -79,8 +81,8 @@ public struct IPVSPlan: Sendable {
       if let row = change.new {
         let serving = backends(of: change.old)
         let draining = (drains[key] ?? [:]).keys.sorted().map { IPVSDestination($0, weight: 0) }
-        move(from: change.old.map { service(key, $0) }, to: service(key, row), &commands)
-        move(key, from: serving + draining, to: backends(of: row), now: now, &commands)
+        planUpdate(from: change.old.map { service(key, $0) }, to: service(key, row), &commands)
+        planUpdate(key, from: serving + draining, to: backends(of: row), now: now, &commands)
       } else if change.old != nil {
         drains[key] = nil
         commands.append(.deleteService(key))
@@ -90,11 +92,12 @@ public struct IPVSPlan: Sendable {
     return commands
   }
 
-  /// The services whose destinations `endDrains` has to see.
+  /// The services whose destinations must be passed to `finishDrains`.
   public var drainingServices: [IPVSService.Key] { drains.keys.sorted() }
 
-  /// Plans the deletion of the draining endpoints that have no connection left, or no time.
-  public mutating func endDrains(_ destinations: Destinations, now: Instant) -> [IPVSCommand] {
+  /// Plans the deletion of the draining endpoints that have no connections or are past their
+  /// deadline.
+  public mutating func finishDrains(_ destinations: Destinations, now: Instant) -> [IPVSCommand] {
     var commands: [IPVSCommand] = []
     for key in drainingServices {
       let deadlines = drains.removeValue(forKey: key)
@@ -120,25 +123,27 @@ public struct IPVSPlan: Sendable {
   }
 
   private func service(_ key: IPVSService.Key, _ row: VirtualService) -> IPVSService {
-    // No other scheduler gives each endpoint the share of its weight.
+    // Only wrr distributes connections in proportion to the weights.
     let scheduler = row.weights.contains { $0.value > 1 } ? .wrr : scheduler
     return IPVSService(
-      key, scheduler: scheduler.rawValue, flags: scheduler.flags.union(Self.ownFlag),
+      key, scheduler: scheduler.rawValue, flags: scheduler.flags.union(Self.ownerFlag),
       persistenceSeconds: row.affinitySeconds)
   }
 
-  private func move(from old: IPVSService?, to new: IPVSService, _ commands: inout [IPVSCommand]) {
+  private func planUpdate(
+    from old: IPVSService?, to new: IPVSService, _ commands: inout [IPVSCommand]
+  ) {
     if old != new { commands.append(old == nil ? .addService(new) : .setService(new)) }
   }
 
-  /// Packets pass between two commands, so the new endpoints come before the old ones go.
-  private mutating func move(
-    _ key: IPVSService.Key, from present: [IPVSDestination], to backends: [IPVSDestination],
+  /// Adds new endpoints before it removes old ones, because traffic flows between commands.
+  private mutating func planUpdate(
+    _ key: IPVSService.Key, from existing: [IPVSDestination], to backends: [IPVSDestination],
     now: Instant, _ commands: inout [IPVSCommand]
   ) {
-    var unwanted = Dictionary(present.lazy.map { ($0.endpoint, $0) }) { first, _ in first }
+    var obsolete = Dictionary(existing.lazy.map { ($0.endpoint, $0) }) { first, _ in first }
     for backend in backends {
-      guard let found = unwanted.removeValue(forKey: backend.endpoint) else {
+      guard let found = obsolete.removeValue(forKey: backend.endpoint) else {
         commands.append(.addDestination(key, backend.endpoint, weight: backend.weight))
         continue
       }
@@ -147,7 +152,7 @@ public struct IPVSPlan: Sendable {
       }
     }
     let deadlines = drains.removeValue(forKey: key)
-    for destination in present where unwanted[destination.endpoint] != nil {
+    for destination in existing where obsolete[destination.endpoint] != nil {
       let endpoint = destination.endpoint
       if key.transport == .udp {
         commands.append(.deleteDestination(key, endpoint))

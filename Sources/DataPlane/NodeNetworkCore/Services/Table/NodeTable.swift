@@ -2,27 +2,29 @@ public import Base
 public import NetworkModel
 import Objects
 
-/// The flat table of one node, kept up to date with the records of `/network/`.
+/// The service table of one node, with one row for each frontend, computed from the records under
+/// `/network/`.
 ///
-///     records --> each Service's claims --> the strongest claim on a frontend is its row
+///     records --> each Service's claims --> the highest-ranked claim on a frontend is its row
 ///
-/// A change costs what the Services that it concerns cost, whatever the table's size. The rows
-/// depend on the records alone, never on the order in which they came.
+/// The cost of a change depends only on the affected Services, not on the table size. The rows
+/// depend only on the records, not on the order in which they arrived.
 public struct NodeTable: Sendable {
   public private(set) var rows: [Frontend: VirtualService] = [:]
 
   /// Receives the name of the Service whose rows are being computed.
   let crashContext = CrashContext()
-  /// There is one for each of the node's families.
-  private var viewpoints: [Viewpoint]
+  /// The node's topology for each of its IP families.
+  private var topologies: [NodeTopology]
   private let node: String
   private var services: [ServiceName: Entry] = [:]
-  /// Weaker claims are kept too, so that the next one takes over when the strongest goes.
-  private var claims: [Frontend: [Claim]] = [:]
+  /// The claims by frontend. Losing claims are kept, so that the next one takes over when the
+  /// winner is removed.
+  private var claims: [Frontend: [FrontendClaim]] = [:]
   private var servicesWithNodePorts: Set<ServiceName> = []
   /// The Services whose rows depend on where their endpoints run.
   private var servicesByTopology: Set<ServiceName> = []
-  /// The Services that exceed the limits of a `Viewpoint`.
+  /// The Services that exceed the limits of a `NodeTopology`.
   private var truncated: Set<ServiceName> = []
   /// The Services whose claims are out of date, each once. It is empty between calls.
   private var stale: [ServiceName] = []
@@ -37,24 +39,25 @@ public struct NodeTable: Sendable {
 
   public init(node: String, networks: [NodeNetwork]) {
     self.node = node
-    viewpoints = networks.map { Viewpoint(node: node, network: $0) }
+    topologies = networks.map { NodeTopology(node: node, network: $0) }
   }
 
-  var networks: [NodeNetwork] { viewpoints.map(\.network) }
+  var networks: [NodeNetwork] { topologies.map(\.network) }
 
   /// Messages about the first Services that are served only in part.
   var problems: [String] {
     truncated.sorted().prefix(10).map {
       "service \($0.namespace)/\($0.name) is too large and is only partly served; split "
-        + "it into several Services. The limits are \(Viewpoint.frontendsMax) address-port pairs, "
-        + "\(Viewpoint.backendsMax) endpoints summed over all pairs, and "
-        + "\(Viewpoint.sourceRangesMax) source ranges"
+        + "it into several Services. The limits are \(NodeTopology.frontendsMax) address-port pairs, "
+        + "\(NodeTopology.backendsMax) endpoints summed over all pairs, and "
+        + "\(NodeTopology.sourceRangesMax) source ranges"
     }
   }
 
-  /// Takes in changed records, and returns the rows that differ afterwards, each once.
+  /// Applies changed records, and returns the rows that changed, each at most once.
   public mutating func apply(_ changes: [NetworkChange]) -> [TableChange] {
-    // The first batch is the whole list, and a dictionary that grows hashes all its keys again.
+    // The first batch is the full list. Reserve capacity, because a growing dictionary rehashes all
+    // its keys.
     if services.isEmpty {
       let expected = changes.count / 2
       services.reserveCapacity(expected)
@@ -69,11 +72,11 @@ public struct NodeTable: Sendable {
       case .endpoints(let name, let slice, let record):
         edit(name) { $0.slices[slice] = record }
       case .node(let name, let record):
-        for index in viewpoints.indices
-        where name == node && viewpoints[index].take(serviceRanges: record?.serviceRanges ?? []) {
+        for index in topologies.indices
+        where name == node && topologies[index].update(serviceRanges: record?.serviceRanges ?? []) {
           markStale(Set(services.keys))
         }
-        for index in viewpoints.indices where viewpoints[index].take(record, ofNode: name) {
+        for index in topologies.indices where topologies[index].update(record, ofNode: name) {
           markStale(servicesByTopology)
         }
       }
@@ -83,13 +86,13 @@ public struct NodeTable: Sendable {
 
   /// Sets the addresses at which node ports are served, and returns the rows that differ.
   public mutating func setHostAddresses(_ addresses: Set<IPAddress>) -> [TableChange] {
-    for index in viewpoints.indices where viewpoints[index].take(hostAddresses: addresses) {
+    for index in topologies.indices where topologies[index].update(hostAddresses: addresses) {
       markStale(servicesWithNodePorts.union(servicesByTopology))
     }
     return refresh()
   }
 
-  // MARK: - Noting changes
+  // MARK: - Tracking changes
 
   private mutating func edit(_ name: ServiceName, _ change: (inout Entry) -> Void) {
     func update(_ entry: inout Entry) -> Bool {
@@ -113,11 +116,11 @@ public struct NodeTable: Sendable {
     if isLocal || record.distribution != .anywhere { servicesByTopology.insert(name) }
   }
 
-  // MARK: - Making rows
+  // MARK: - Computing rows
 
   private mutating func refresh() -> [TableChange] {
     var touched: [Frontend] = []
-    for name in exchange(&stale, with: []) { renewClaims(of: name, touching: &touched) }
+    for name in exchange(&stale, with: []) { recomputeClaims(of: name, touching: &touched) }
     var changes: [TableChange] = []
     changes.reserveCapacity(touched.count)
     for frontend in touched {
@@ -131,23 +134,24 @@ public struct NodeTable: Sendable {
     return changes
   }
 
-  private mutating func renewClaims(of name: ServiceName, touching touched: inout [Frontend]) {
+  private mutating func recomputeClaims(of name: ServiceName, touching touched: inout [Frontend]) {
     guard var entry = services[name] else { preconditionFailure("a stale Service has an entry") }
     crashContext.set("service", name.namespace, name.name)
     defer { crashContext.clear() }
     for frontend in entry.claimed { claims[frontend]?.removeAll { $0.service == name } }
     touched += entry.claimed
 
-    var renewed: [Claim] = []
+    var newClaims: [FrontendClaim] = []
     truncated.remove(name)
-    for viewpoint in viewpoints {
+    for topology in topologies {
       guard let record = entry.record else { break }
       var isTruncated = false
-      renewed += viewpoint.claims(of: name, record, slices: entry.slices, isTruncated: &isTruncated)
+      newClaims += topology.claims(
+        of: name, record, slices: entry.slices, isTruncated: &isTruncated)
       if isTruncated { truncated.insert(name) }
     }
-    for claim in renewed { claims[claim.frontend, default: []].append(claim) }
-    entry.claimed = renewed.map(\.frontend)
+    for claim in newClaims { claims[claim.frontend, default: []].append(claim) }
+    entry.claimed = newClaims.map(\.frontend)
     touched += entry.claimed
 
     entry.isStale = false

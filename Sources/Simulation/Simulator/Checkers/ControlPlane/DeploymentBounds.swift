@@ -2,8 +2,8 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// What a Deployment's spec allowed, generation by generation: a controller that has not yet seen
-/// the newest one acts rightly by an older.
+/// The limits of a Deployment's spec for each generation. A controller that has not observed the
+/// newest generation may correctly act on an older one.
 struct DeploymentBounds {
   struct Bounds {
     /// spec.replicas + maxSurge
@@ -15,7 +15,7 @@ struct DeploymentBounds {
   private var byGeneration: [Int64: Bounds] = [:]
   private var observed: Int64 = 0
 
-  mutating func take(_ deployment: StoredObject) {
+  mutating func record(_ deployment: StoredObject) {
     byGeneration[deployment.meta.generation] = Self.bounds(of: deployment)
     let seen = deployment.json["status"]?["observedGeneration"]?.int64 ?? 0
     guard seen > observed else { return }
@@ -30,13 +30,13 @@ struct DeploymentBounds {
     let spec = deployment.json["spec"]
     let replicas = spec?["replicas"]?.int64 ?? 1
     // A strategy decides which versions serve, and so which pods count; see `WeightChecker`.
-    if deployment.meta.annotations[SteeringOrder.strategyAnnotation] != nil {
+    if deployment.meta.annotations[ReplicaOverride.strategyAnnotation] != nil {
       return Bounds(podsMax: .max, availableMin: 0)
     }
     guard spec?["strategy"]?["type"]?.string != "Recreate" else {
       return Bounds(podsMax: replicas, availableMin: 0)
     }
-    // The simulated user writes whole numbers.
+    // The simulated user writes integers, not percentages.
     let rolling = spec?["strategy"]?["rollingUpdate"]
     let surge = rolling?["maxSurge"]?.int64 ?? 0
     let unavailable = rolling?["maxUnavailable"]?.int64 ?? 0
@@ -45,7 +45,7 @@ struct DeploymentBounds {
 }
 
 extension ClusterView {
-  /// The Deployment that a pod belongs to through its ReplicaSet, as far as they exist.
+  /// Returns the Deployment that owns a pod through its ReplicaSet, if both exist.
   func deployment(ofPod pod: StoredObject) -> StoredObject? {
     guard let set = replicaSet(ofPod: pod), let owner = set.meta.controller else { return nil }
     return object(uid: owner.uid).flatMap { $0.objectKey?.kind == .deployment ? $0 : nil }
@@ -56,22 +56,22 @@ extension ClusterView {
     return object(uid: owner.uid).flatMap { $0.objectKey?.kind == .replicaSet ? $0 : nil }
   }
 
-  /// A ReplicaSet's pods that count: neither ended nor being deleted.
-  func countedPods(ofSet uid: String) -> [StoredObject] {
+  /// Returns a ReplicaSet's active pods: neither terminated nor being deleted.
+  func activePods(ofSet uid: String) -> [StoredObject] {
     dependents(of: uid).filter {
-      $0.meta.controller?.uid == uid && $0.objectKey?.kind == .pod && $0.isCounted
+      $0.meta.controller?.uid == uid && $0.objectKey?.kind == .pod && $0.isActive
     }
   }
 
-  func countedPods(ofDeployment uid: String) -> [StoredObject] {
+  func activePods(ofDeployment uid: String) -> [StoredObject] {
     dependents(of: uid).filter {
       $0.meta.controller?.uid == uid && $0.objectKey?.kind == .replicaSet
     }
-    .flatMap { countedPods(ofSet: $0.meta.uid) }
+    .flatMap { activePods(ofSet: $0.meta.uid) }
   }
 }
 
 extension StoredObject {
-  var isCounted: Bool { !meta.isBeingDeleted && pod?.hasEnded == false }
-  var isAvailable: Bool { isCounted && pod?.isReady == true }
+  var isActive: Bool { !meta.isBeingDeleted && pod?.isTerminal == false }
+  var isAvailable: Bool { isActive && pod?.isReady == true }
 }

@@ -1,11 +1,12 @@
 import Objects
 
-/// Whether no pod is desired on two nodes at once, and bound to one node for good.
+/// Checks that no pod is desired on two nodes simultaneously, and that a pod's binding never
+/// changes.
 struct DesiredNodeChecker: HistoryChecker {
   static let name = "one-node"
   private var nodes: [String: String] = [:]
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     for change in moment.changes {
       if case .desiredPod(let node, let uid) = change.key {
         if change.new == nil {

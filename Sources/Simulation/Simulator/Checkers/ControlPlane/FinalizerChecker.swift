@@ -1,11 +1,11 @@
 import Objects
 
-/// Whether an object with a finalizer of the user's stays until the user takes it off.
+/// Checks that an object with a user's finalizer exists until the user removes the finalizer.
 struct FinalizerChecker: HistoryChecker {
   static let name = "finalizer"
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
-    guard !moment.isUsers else { return nil }
+  mutating func check(_ moment: ObservedRevision) -> String? {
+    guard !moment.isWrittenByUser else { return nil }
     for change in moment.changes {
       guard let old = change.old, old.meta.finalizers.contains(SimulatedUser.finalizer) else {
         continue

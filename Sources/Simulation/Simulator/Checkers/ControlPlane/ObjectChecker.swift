@@ -1,12 +1,12 @@
 import JSON
 import Objects
 
-/// Whether values keep their form: no resourceVersion inside, a uid that stays, a way out that is
-/// never taken back, a status only behind a spec's generation.
+/// Checks the invariants of stored objects: they contain no resourceVersion, the UID never changes,
+/// a deletion is never undone, and the generation never decreases.
 struct ObjectChecker: HistoryChecker {
   static let name = "object"
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     for change in moment.changes where change.kind != nil {
       guard let new = change.new else { continue }
       if new.json["metadata"]?["resourceVersion"] != nil {

@@ -6,10 +6,10 @@ extension ModelCluster {
   func remove(_ name: String, on host: Int) throws -> [ModelEffect] {
     let store = try store(for: host)
     let list = history(of: host, adding: store).includingMissing(stores[store].records.list)
-    // The command fails with "not found", which tells the operator that the host is gone.
+    // The command fails with "not found", from which the operator knows that the host is removed.
     guard list[name] != nil else { return [] }
     let record = try HostRemovalPlan.record(
-      named: name, in: list, own: try plan(of: host), isRunning: false)
+      named: name, in: list, localHost: try plan(of: host), isRunning: false)
     return removal(of: record, on: host, includesOwn: true)
   }
 

@@ -11,12 +11,12 @@ struct ModelCluster {
   var stores: [ModelClusterStore] = [] { didSet { changes += 1 } }
   var backup: ModelBackup?
   var now = WallTime(milliseconds: 1_800_000_000_000)
-  var terms = CertificateTerms()
+  var certificateSettings = CertificateValidity()
   /// The settings `--pki simple` and `--api-address`.
-  var hasOneAuthority = false
+  var hasSingleCA = false
   var hasAPIAddress = false
   var bug: LifecycleBug?
-  /// The first safety rule that an effect has broken.
+  /// The first safety invariant that an effect has violated.
   var violation: String?
   /// Whether a new CA has started signing without some hosts, because its deadline had passed.
   var hasPassedRotationDeadline = false
@@ -80,7 +80,7 @@ struct ModelCluster {
   func verifies(_ host: Int, _ peer: Int, checksDates: Bool = true) -> Bool {
     guard let certificate = hosts[peer].files.certificate else { return false }
     let now = checksDates ? time(on: host) : nil
-    return hosts[host].files.authorities?.verifies(certificate, at: now) == true
+    return hosts[host].files.caBundle?.verifies(certificate, at: now) == true
   }
 
   /// Returns true if mutual TLS with a deny list succeeds.
@@ -137,7 +137,7 @@ struct ModelCluster {
     return hosts[server].files.member?.store ?? 0
   }
 
-  /// The store refuses a removal that would leave too few reachable members.
+  /// The store rejects a removal that would leave too few reachable members.
   mutating func removeMember(_ id: UInt64, through server: Int) throws {
     guard let store = servingStore(on: server) else { return }
     let remaining = reachableVoters(of: server).count { hosts[$0].files.member?.id != id }
@@ -147,7 +147,7 @@ struct ModelCluster {
     stores[store].members.removeAll { $0.id == id }
   }
 
-  /// Does what a running member without data does: it creates a store, or joins one that lists it.
+  /// Simulates the start of a member without data: it creates a store, or joins one that lists it.
   mutating func startMember(on host: Int) {
     guard hosts[host].processes != nil, hosts[host].files.member == nil,
       let plan = hosts[host].files.plan, plan.roles.contains(.store)

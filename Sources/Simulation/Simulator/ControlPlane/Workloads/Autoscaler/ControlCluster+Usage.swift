@@ -3,15 +3,16 @@ import Objects
 import ReconcilerKit
 
 extension ControlCluster {
-  /// Stands in for the metrics API. It asks the hollow nodes, and fails now and then among faults.
-  func answer(_ question: UsageRequest) -> UsageResponse.Outcome {
-    if !isCalm, world.random.chance(Ratio(1, in: 10)) {
+  /// Simulates the metrics API by querying the hollow nodes. It occasionally fails during the fault
+  /// phase.
+  func queryUsage(_ request: UsageRequest) -> UsageResponse.Outcome {
+    if !isFaultFree, world.random.chance(Ratio(1, in: 10)) {
       return .failed(reason: "no API server answers")
     }
-    let told = nodes.compactMap { $0.usage(in: self) }
+    let usages = nodes.compactMap { $0.usage(in: self) }
     return .measured(
-      view.objects(.pod, in: question.namespace)
-        .filter { question.selector.matches($0.meta.labels) }
-        .flatMap { pod in told.compactMap { $0.pods[pod.meta.uid] } })
+      view.objects(.pod, in: request.namespace)
+        .filter { request.selector.matches($0.meta.labels) }
+        .flatMap { pod in usages.compactMap { $0.pods[pod.meta.uid] } })
   }
 }

@@ -2,8 +2,9 @@ import Base
 import JSON
 import Objects
 
-/// Checks each change of an autoscaled workload's size: it stays within the bounds and the rate,
-/// its autoscaler tells of it, and no scale-down comes within the window after a scale-up.
+/// Checks each replica change of an autoscaled workload: it respects the bounds and the rate limit,
+/// the autoscaler's status reports it, and no scale-down occurs within the stabilization window
+/// after a scale-up.
 struct ScalingChecker: HistoryChecker {
   static let name = "scaling"
 
@@ -18,7 +19,7 @@ struct ScalingChecker: HistoryChecker {
   private var peak: Int64 = 0
   private var lastScaleUp: WallTime?
 
-  /// A status tells whole seconds, and the clocks of processes differ by half of one.
+  /// Status times have one-second precision, and process clocks differ by up to half a second.
   private static let slackSeconds: Int64 = 2
 
   init(target: ObjectKey, limits: Limits) {
@@ -26,23 +27,24 @@ struct ScalingChecker: HistoryChecker {
     self.limits = limits
   }
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     guard let change = moment.changes.first(where: { $0.key == .object(target) }),
       let old = change.old?.json["spec"]?["replicas"]?.int64,
       let new = change.new?.json["spec"]?["replicas"]?.int64, old != new
     else { return nil }
-    let deed = "\(target.name) went from \(old) to \(new) replicas"
+    let summary = "\(target.name) went from \(old) to \(new) replicas"
     let status = moment.changes.first { $0.kind == .horizontalPodAutoscaler }?.new?.json["status"]
     guard status?["desiredReplicas"]?.int64 == new,
       let time = status?["lastScaleTime"]?.string.flatMap(WallTime.init(rfc3339:))
-    else { return "\(deed), and no autoscaler says so" }
-    guard limits.replicas.contains(new) else { return "\(deed), outside of \(limits.replicas)" }
+    else { return "\(summary), and no autoscaler says so" }
+    guard limits.replicas.contains(new) else { return "\(summary), outside of \(limits.replicas)" }
     peak = max(peak, old)
-    guard new <= peak + limits.stepUp else { return "\(deed), faster than its policy allows" }
+    guard new <= peak + limits.stepUp else { return "\(summary), faster than its policy allows" }
     if new > old { lastScaleUp = time }
     guard new < old, let lastScaleUp else { return nil }
     let seconds = (time.milliseconds - lastScaleUp.milliseconds) / 1000
     return seconds < limits.windowSeconds - Self.slackSeconds
-      ? "\(deed) \(seconds) s after it grew, within its window of \(limits.windowSeconds) s" : nil
+      ? "\(summary) \(seconds) s after it grew, within its window of \(limits.windowSeconds) s"
+      : nil
   }
 }

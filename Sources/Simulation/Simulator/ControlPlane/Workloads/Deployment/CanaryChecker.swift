@@ -3,16 +3,16 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Checks that every pod reads an immutable copy that exists, and that no set grows beyond one pod
-/// beside another before a pod of its own was ready some time ago.
+/// Checks that every pod uses an existing immutable ConfigMap copy, and that during a rollout a
+/// ReplicaSet grows beyond one pod only after one of its pods has been ready for the canary period.
 struct CanaryChecker: HistoryChecker {
   static let name = "canary"
-  /// The story's four seconds, less the rounding of a pod's times and the difference of clocks.
-  private static let trial = Duration.seconds(2)
-  /// By ReplicaSet: since when its first ready pod said that it was.
+  /// The scenario's four seconds, minus timestamp rounding and clock skew.
+  private static let canaryPeriod = Duration.seconds(2)
+  /// For each ReplicaSet, when its first pod became ready.
   private var firstReady: [String: WallTime] = [:]
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     let view = moment.view
     for pod in view.objects(.pod) where !pod.meta.isBeingDeleted {
       guard view.configMap(of: pod)?.json["immutable"] == true else {
@@ -26,10 +26,10 @@ struct CanaryChecker: HistoryChecker {
       guard let set = change.new, Self.size(set) > max(1, Self.size(change.old)),
         view.objects(.replicaSet).count(where: { Self.size($0) > 0 }) > 1
       else { continue }
-      let tried =
+      let readyMilliseconds =
         firstReady[set.meta.uid].map { moment.at.wall.milliseconds - $0.milliseconds } ?? 0
-      if tried < Self.trial.milliseconds {
-        return "\(set.meta.name) grows after \(tried) ms of trial"
+      if readyMilliseconds < Self.canaryPeriod.milliseconds {
+        return "\(set.meta.name) grows after \(readyMilliseconds) ms of trial"
       }
     }
     return nil

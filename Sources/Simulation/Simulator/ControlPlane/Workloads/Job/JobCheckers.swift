@@ -3,56 +3,59 @@ import ObjectRules
 import Objects
 import ReconcilerKit
 
-/// No pod is made beyond a Job's parallelism, for an index that another pod holds or has completed,
-/// or for a Job that is suspended or over.
+/// Checks that no pod is created beyond a Job's parallelism, for an index that is active or
+/// completed, or for a suspended or finished Job.
 struct JobParallelismChecker: HistoryChecker {
   static let name = "job parallelism"
 
-  func check(_ moment: RevisionMoment) -> String? {
+  func check(_ moment: ObservedRevision) -> String? {
     guard let pod = moment.changes.first(where: { $0.kind == .pod })?.created else { return nil }
     guard let job = moment.view.job(of: pod), let spec = job.json["spec"], spec["suspend"] != true,
       job.jobCondition("FailureTarget") == nil, job.jobCondition("SuccessCriteriaMet") == nil
     else { return "\(pod.meta.name) is made for a Job that wants no pods" }
     let awaitsTermination = spec["podReplacementPolicy"] == "Failed"
-    let holders = moment.view.dependents(of: job.meta.uid).filter {
+    let activePods = moment.view.dependents(of: job.meta.uid).filter {
       $0.mayRun && (awaitsTermination || !$0.meta.isBeingDeleted)
     }
-    if holders.count > spec["parallelism"]?.int64 ?? 0 {
-      return "\(job.meta.name) has \(holders.count) pods at once"
+    if activePods.count > spec["parallelism"]?.int64 ?? 0 {
+      return "\(job.meta.name) has \(activePods.count) pods at once"
     }
     guard let index = pod.completionIndex else { return nil }
-    let isTaken = holders.count { $0.completionIndex == index } > 1
+    let isTaken = activePods.count { $0.completionIndex == index } > 1
     return isTaken || job.completedIndexes.contains(index)
       ? "\(pod.meta.name) repeats its index" : nil
   }
 }
 
-/// A Job's status never counts more than has happened, and has counted all when the Job finishes.
+/// Checks that a Job's status never overcounts pods, and has counted all of them when the Job
+/// finishes.
 struct JobCountChecker: HistoryChecker {
   static let name = "job counts"
-  /// By the Job's uid.
+  /// The pod counts, by Job UID.
   private var tallies: [String: Tally] = [:]
 
   private struct Tally {
-    /// Pods that were let go in phase Succeeded. One that was deleted first may count as failed.
+    /// Pods whose finalizer was removed in phase Succeeded. A pod that was deleted first may count
+    /// as failed.
     var succeeded: Int64 = 0
-    /// The others that were let go, but for those that the Job itself had no use for.
+    /// Other pods whose finalizer was removed, except those that the Job no longer needed.
     var failed: Int64 = 0
     var succeededIndexes = JobIndexes()
   }
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     for change in moment.changes {
       if change.kind == .pod, let old = change.old, let job = moment.view.job(of: old) {
-        note(from: old, to: change.new, of: job)
-      } else if change.kind == .job, let job = change.new, change.old?.jobEnd == nil {
-        return judge(job, in: moment.view).map { "\(job.meta.name) \($0)" }
+        record(from: old, to: change.new, of: job)
+      } else if change.kind == .job, let job = change.new, change.old?.finalJobCondition == nil {
+        return validate(job, in: moment.view).map { "\(job.meta.name) \($0)" }
       }
     }
     return nil
   }
 
-  private mutating func note(from old: StoredObject, to new: StoredObject?, of job: StoredObject) {
+  private mutating func record(from old: StoredObject, to new: StoredObject?, of job: StoredObject)
+  {
     var tally = tallies[job.meta.uid] ?? Tally()
     defer { tallies[job.meta.uid] = tally }
     if new?.pod?.phase == .succeeded, let index = old.completionIndex {
@@ -66,33 +69,33 @@ struct JobCountChecker: HistoryChecker {
     }
   }
 
-  private func judge(_ job: StoredObject, in view: ClusterView) -> String? {
+  private func validate(_ job: StoredObject, in view: ClusterView) -> String? {
     let tally = tallies[job.meta.uid] ?? Tally()
     let succeeded = job.json["status"]?["succeeded"]?.int64 ?? 0
     let failed = job.json["status"]?["failed"]?.int64 ?? 0
-    let isFinished = job.jobEnd != nil
+    let isFinished = job.finalJobCondition != nil
     if isFinished, view.dependents(of: job.meta.uid).contains(where: \.mayRun) {
       return "has finished while a pod may run"
     }
     let released = tally.succeeded + tally.failed
-    let isRight: Bool
+    let isValid: Bool
     if job.json["spec"]?["completionMode"] == "Indexed" {
-      isRight =
+      isValid =
         job.completedIndexes.union(tally.succeededIndexes) == tally.succeededIndexes
         && succeeded == job.completedIndexes.count && failed <= released
     } else {
       let counted = succeeded + failed
-      isRight =
+      isValid =
         succeeded <= tally.succeeded && (isFinished ? counted == released : counted <= released)
     }
-    return isRight ? nil : "counts \(succeeded) succeeded and \(failed) failed after \(tally)"
+    return isValid ? nil : "counts \(succeeded) succeeded and \(failed) failed after \(tally)"
   }
 }
 
-/// The checkers read Jobs and their pods themselves, so as not to share a reconciler's mistake.
+/// The checkers parse Jobs and pods independently, so that they do not share a reconciler's bugs.
 extension StoredObject {
   /// The final condition of a Job that has finished.
-  var jobEnd: JSONValue? { jobCondition("Complete") ?? jobCondition("Failed") }
+  var finalJobCondition: JSONValue? { jobCondition("Complete") ?? jobCondition("Failed") }
 
   fileprivate func jobCondition(_ type: JSONValue) -> JSONValue? {
     json["status"]?["conditions"]?.array?.first { $0["type"] == type && $0["status"] == "True" }
@@ -108,12 +111,12 @@ extension StoredObject {
 
   /// A pod that is deleted before it is bound never runs.
   fileprivate var mayRun: Bool {
-    pod?.hasEnded == false && !(meta.isBeingDeleted && pod?.node == "")
+    pod?.isTerminal == false && !(meta.isBeingDeleted && pod?.node == "")
   }
 }
 
 extension ClusterView {
-  /// Returns a pod's Job, unless that is gone or on its way out.
+  /// Returns a pod's Job, unless it is deleted or being deleted.
   fileprivate func job(of pod: StoredObject) -> StoredObject? {
     let job = pod.meta.controller.flatMap { object(uid: $0.uid) }
     return job?.meta.isBeingDeleted == false ? job : nil

@@ -1,0 +1,49 @@
+import Base
+import JSON
+
+/// A container port, and the host port on which it is published.
+public struct ComposePort: Hashable, Sendable {
+  public let target: Int
+  /// The host port, or the first port of a range. If nil, the cluster chooses one.
+  public let published: Int?
+  /// The host address, or nil for all addresses.
+  public let hostAddress: String?
+  /// `TCP`, `UDP` or `SCTP`.
+  public let transport: String
+  /// The Swarm publish mode: `ingress` or `host`.
+  public let mode: String?
+
+  init(_ field: ComposeField) throws(ComposeFinding) {
+    target = try field.required("target").integer(in: 1...65535)
+    let outer = try field["published"]?.text() ?? ""
+    published = ["", "0"].contains(outer) ? nil : try LongSyntax.portRange(outer, in: field).first
+    let address = try field["host_ip"]?.text()
+    hostAddress = address == "0.0.0.0" ? nil : address
+    transport = try field["protocol"]?.text().uppercased() ?? "TCP"
+    mode = try field["mode"]?.text()
+    guard ["TCP", "UDP", "SCTP"].contains(transport) else {
+      throw field.error("the protocol must be tcp, udp or sctp")
+    }
+    // A node port would be open at all addresses.
+    if published == nil, let hostAddress {
+      throw field.unsupported(
+        "host IP \(hostAddress) without a host port; specify the host port or remove the IP")
+    }
+  }
+
+  /// Reads an entry of a container's `ports`.
+  init(ofContainer port: JSONValue) {
+    target = Int(port["containerPort"]?.int64 ?? 0)
+    published = port["hostPort"]?.int64.map { Int($0) }
+    hostAddress = port["hostIP"] == "0.0.0.0" ? nil : port["hostIP"]?.string
+    transport = port["protocol"]?.string ?? "TCP"
+    mode = nil
+  }
+
+  var isOnLoopback: Bool { hostAddress.flatMap { IPAddress($0) }?.isLoopback == true }
+
+  func collides(with other: ComposePort) -> Bool {
+    published == other.published && transport == other.transport
+      && (hostAddress == nil || other.hostAddress == nil || hostAddress == other.hostAddress)
+  }
+}

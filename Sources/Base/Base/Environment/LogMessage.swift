@@ -1,0 +1,13 @@
+/// A log message from a core. It is never used for decisions.
+public struct LogMessage: Hashable, Sendable {
+  public var isWarning: Bool
+  public var text: String
+  /// The structured fields as name and value pairs, in order.
+  public var fields: [[String]]
+
+  public init(isWarning: Bool = false, text: String, fields: [[String]] = []) {
+    self.isWarning = isWarning
+    self.text = text
+    self.fields = fields
+  }
+}

@@ -1,0 +1,74 @@
+import Base
+import CommandKit
+import EventLoop
+import Linux
+
+/// The supervisor's timer that renews certificates and rotates CAs when they are due.
+final class CertificateRenewalTimer {
+  private let directory: ClusterDirectory
+  private let loop: EventLoop
+  private let logger: Logger
+  private var timer: LoopTimer?
+  /// The wall clock range in which the files need no check.
+  private var idlePeriod: Range<WallTime>?
+
+  /// The interval between checks of the wall clock. Timers ignore system suspension and clock
+  /// adjustments.
+  private static let clockCheckInterval = Duration.seconds(10)
+  /// The longest time between syncs, because `keelson certs` may have advanced a rotation, or a
+  /// file may have been removed.
+  private static let idlePeriodMax = Duration.seconds(3600)
+  private static let retryDelay = Duration.seconds(30)
+
+  init(directory: ClusterDirectory, loop: EventLoop, logger: Logger) {
+    self.directory = directory
+    self.loop = loop
+    self.logger = logger
+  }
+
+  /// Schedules a sync, because the validity settings may have changed. It is delayed because `up`
+  /// has just synced the files, and the starting processes need the CPU.
+  func syncSoon() {
+    idlePeriod = nil
+    scheduleCheck(after: .seconds(2))
+  }
+
+  private func scheduleCheck(after delay: Duration) {
+    if let timer { loop.cancel(timer) }
+    timer = loop.schedule(after: delay) { [weak self] in self?.check() }
+  }
+
+  private func check() {
+    let now = Machine.wallTime()
+    let idlePeriod = idlePeriod.flatMap { $0.contains(now) ? $0 : nil } ?? sync(at: now)
+    self.idlePeriod = idlePeriod
+    scheduleCheck(
+      after: min(
+        Self.clockCheckInterval,
+        .milliseconds(idlePeriod.upperBound.milliseconds - now.milliseconds)))
+  }
+
+  private func sync(at now: WallTime) -> Range<WallTime> {
+    func later(by time: Duration) -> WallTime {
+      WallTime(milliseconds: now.milliseconds + time.milliseconds)
+    }
+    do {
+      // In a multi-host cluster, the host agent renews the certificates.
+      guard let plan = try ClusterPlan.read(directory), plan.membership == nil else {
+        return now..<later(by: Self.idlePeriodMax)
+      }
+      let outcome = try CertificateSync(plan: plan, directory: directory).run()
+      for (domain, step) in outcome.steps {
+        logger.info(step.resultDescription, ["ca": domain.caName])
+      }
+      if outcome.issuedCount > 0 {
+        logger.info("certificates renewed", ["count": outcome.issuedCount])
+      }
+      return now..<max(later(by: .seconds(1)), min(outcome.nextDue, later(by: Self.idlePeriodMax)))
+    } catch {
+      let reason = (error as? CommandError)?.message ?? "\(error)"
+      logger.error("failed to renew certificates", ["error": reason])
+      return now..<later(by: Self.retryDelay)
+    }
+  }
+}

@@ -1,0 +1,185 @@
+import Base
+import ClusterCore
+import CommandKit
+import Cryptography
+import Linux
+
+/// Reconciles a cluster's certificates: creates missing ones, advances CA rotations, and renews
+/// leaf certificates that are due.
+///
+/// It depends only on the files and the clock, so it is safe to interrupt and repeat. Running
+/// processes reload the files for each new connection.
+struct CertificateSync {
+  let plan: ClusterPlan
+  let directory: ClusterDirectory
+  /// The trust domains that advance their CA rotation now, even if it is not due.
+  var rotated: Set<TrustDomain> = []
+  /// Whether all leaf certificates are renewed, even if they are not due.
+  var renewsAll = false
+  /// Whether a CA is created for a trust domain that has none. This invalidates all existing
+  /// clients, so only `up` may set it.
+  var createsMissingCAs = false
+  var scope = Scope.everything
+  /// The hosts that a rotation waits for, unless `isForced` is set.
+  var hosts = RotationPlan.Hosts()
+  var isForced = false
+  /// Whether CAs that are not valid now are replaced. No other rotation step is taken then.
+  var replacesInvalid = false
+
+  /// The certificates to update. In a multi-host cluster, CAs are updated in the store and leaf
+  /// certificates on each host.
+  enum Scope { case everything, authorities, leaves }
+
+  struct Outcome {
+    var domainsWithNewCA: [TrustDomain] = []
+    var steps: [(domain: TrustDomain, step: CARotationState.Step)] = []
+    /// The number of certificates issued, including CAs.
+    var issuedCount = 0
+    /// The earliest time at which more work is due.
+    var nextDue = WallTime(milliseconds: .max)
+  }
+
+  private var files: PKIDirectory { PKIDirectory(cluster: directory) }
+  private var settings: CertificateValidity { plan.certificateValidity }
+
+  /// Runs under a lock, because `up`, `certs` and the supervisor may run concurrently. A failure in
+  /// one trust domain does not block the others, and is thrown at the end.
+  func run() throws -> Outcome {
+    let lock = try Files.open(directory.pkiLock, [.write, .create], mode: 0o600)
+    try lock.lock()
+    let now = Machine.wallTime()
+    var outcome = Outcome()
+    var failures: [CommandError] = []
+    let leaves = scope == .authorities ? [] : LeafCertificateSpec.all(of: plan, in: directory)
+    for domain in plan.domains {
+      do {
+        let signer = try syncCAs(domain, at: now, &outcome)
+        for leaf in leaves where leaf.domain == domain {
+          try syncLeaf(leaf, by: signer, at: now, &outcome)
+        }
+        if domain == plan.domain(for: .api), scope != .authorities, !plan.isStoreOnly {
+          try updateKubeconfig()
+        }
+      } catch let failure as CommandError {
+        failures.append(failure)
+      }
+    }
+    if let first = failures.first {
+      throw CommandError(failures.map(\.message).joined(separator: "\n"), advice: first.advice)
+    }
+    try files.ensureServiceAccountKey()
+    for (host, bundle) in AddOnHost.enabled(plan, in: directory) {
+      try host.updateTrust(of: bundle)
+    }
+    try restartOutdatedControllerManagers()
+    try lock.unlock()
+    return outcome
+  }
+
+  /// Creates or rotates the domain's CAs as needed, and returns the signing CA.
+  private func syncCAs(
+    _ domain: TrustDomain, at now: WallTime, _ outcome: inout Outcome
+  ) throws -> CertificateAuthority {
+    var authorities =
+      try TrustDomainCAs(reading: domain, from: files) ?? createCA(domain, at: now, &outcome)
+    if !replacesInvalid { try checkClock(now, against: authorities) }
+    guard scope != .leaves else { return authorities.signer }
+    try authorities.moveSignerFirst()
+    var rotation = RotationPlan(now: now, validity: settings)
+    (rotation.hosts, rotation.isForced) = (hosts, isForced)
+    let steps =
+      replacesInvalid
+      ? rotation.replacementSteps(from: authorities.rotationState)
+      : try rotation.steps(from: authorities.rotationState, isRequested: rotated.contains(domain))
+    for step in steps {
+      try authorities.apply(step, settings: settings, now: now)
+      outcome.steps.append((domain, step))
+      if step == .introduce { outcome.issuedCount += 1 }
+    }
+    outcome.nextDue = min(outcome.nextDue, rotation.nextTime(from: authorities.rotationState))
+    return authorities.signer
+  }
+
+  private func createCA(_ domain: TrustDomain, at now: WallTime, _ outcome: inout Outcome) throws
+    -> TrustDomainCAs
+  {
+    guard createsMissingCAs else {
+      throw CommandError(
+        "the CA certificate \(directory.certificate(domain.caName)) and its key are missing",
+        advice: plan.membership == nil
+          ? "restore them from a backup, or run 'keelson up' to create a new CA"
+          : "copy pki/authorities.json from another host or from a backup")
+    }
+    outcome.domainsWithNewCA.append(domain)
+    outcome.issuedCount += 1
+    return try TrustDomainCAs(creating: domain, in: files, settings: settings, now: now)
+  }
+
+  /// Prevents a host with a wrong clock from replacing valid certificates with expired ones.
+  private func checkClock(_ now: WallTime, against authorities: TrustDomainCAs) throws {
+    let start = authorities.signer.certificate.notBefore
+    guard now < start else { return }
+    let path = directory.certificate(authorities.domain.caName)
+    throw CommandError(
+      "the CA certificate \(path) is not valid before \(start.rfc3339), "
+        + "but this host's clock shows \(now.rfc3339)",
+      advice: "correct the clock; if it is already correct, run 'keelson certs replace-ca'")
+  }
+
+  private func syncLeaf(
+    _ leaf: LeafCertificateSpec, by signer: CertificateAuthority, at now: WallTime,
+    _ outcome: inout Outcome
+  ) throws {
+    let certificate: Certificate
+    if !renewsAll, let existing = try files.leaf(leaf.name),
+      leaf.isSatisfied(
+        by: existing, signer: signer.certificate, at: now, validity: settings.leafValidity)
+    {
+      certificate = existing
+    } else {
+      let issued = try signer.issue(leaf.profile(at: now, validity: settings.leafValidity))
+      try files.write(issued, as: leaf.name)
+      certificate = issued.certificate
+      outcome.issuedCount += 1
+    }
+    outcome.nextDue = min(outcome.nextDue, certificate.lifetime.renewalTime)
+  }
+
+  private func updateKubeconfig() throws {
+    let desired = try Kubeconfig.of(plan, directory: directory).encoded
+    if Files.exists(directory.kubeconfig), try Files.read(directory.kubeconfig) == desired {
+      return
+    }
+    try Files.replace(directory.kubeconfig, with: desired)
+  }
+
+  /// A controller manager reads the CAs that it publishes and signs with only at startup, so it is
+  /// stopped when they change. The supervisor restarts it.
+  private func restartOutdatedControllerManagers() throws {
+    let processes = try ClusterProcesses(directory: directory)
+    guard try processes.isSupervised() else { return }
+    let changes = try [TrustDomain.api, .agents].map {
+      try Files.status(plan.caBundlePath($0, in: directory)).modifiedNanoseconds
+    }
+    for component in plan.components where component.role == .controllerManager {
+      guard let process = try processes.process(component.name) else { continue }
+      let start = try Files.status(directory.pidFile(of: component.name)).modifiedNanoseconds
+      if changes.contains(where: { $0 >= start }) {
+        try processes.requestRestart(process, named: component.name)
+      }
+    }
+  }
+}
+
+extension CARotationState.Step {
+  /// A description of the state after the step.
+  var resultDescription: String {
+    switch self {
+    case .introduce: "a new CA was created; both the old and the new CA are trusted"
+    case .promote: "the new CA now signs certificates; the old CA is still trusted"
+    case .retire: "the old CA is no longer trusted"
+    case .withdraw:
+      "the new CA was discarded because it was created while the clock was set to a future time"
+    }
+  }
+}

@@ -1,0 +1,148 @@
+import Base
+import CommandKit
+import Cryptography
+import JSON
+import Linux
+
+/// The CAs of a multi-host cluster, as stored in the store. Each host saves a copy, from which it
+/// generates the files in `pki`.
+///
+/// The private keys are encrypted with the cluster key, which only control plane hosts have.
+/// Neither a node nor a backup of the store exposes them.
+struct SharedCAs: Hashable, Sendable {
+  /// Increases with each change, so that no host reverts to an older copy.
+  var generation: Int64
+  /// The trusted PEM certificates of each trust domain, with the signer first.
+  private let trusted: [String: String]
+  private let sealedKeys: Bytes
+
+  private static let context = Bytes("authorities")
+
+  /// Reads the CAs from the files in a cluster directory.
+  init(of plan: ClusterPlan, in directory: ClusterDirectory, key: SymmetricKey, generation: Int64)
+    throws
+  {
+    self.generation = generation
+    var trusted: [String: String] = [:]
+    var keys = JSONObject()
+    for domain in plan.domains {
+      trusted[domain.caName] = try Files.read(directory.certificate(domain.caName)).text
+    }
+    for name in Self.keyNames where Files.exists(directory.key(name)) {
+      keys[name] = .string(try Files.read(directory.key(name)).text)
+    }
+    self.trusted = trusted
+    sealedKeys = key.seal(Bytes(JSONValue.object(keys).text()), context: Self.context)
+  }
+
+  /// Decodes the format of `json`. Fails if the value is malformed.
+  init?(_ json: JSONValue?) {
+    guard let generation = json?["generation"]?.int64, let trusted = json?["trusted"]?.object,
+      let sealedKeys = json?["sealedKeys"]?.string.flatMap(Base64.decode)
+    else { return nil }
+    self.generation = generation
+    self.trusted = trusted.members.reduce(into: [:]) { $0[$1.name] = $1.value.string }
+    self.sealedKeys = sealedKeys
+  }
+
+  var json: JSONValue {
+    let members = trusted.sorted(by: <).map { JSONObject.Member(name: $0, value: .string($1)) }
+    return [
+      "generation": .number(JSONNumber(generation)), "trusted": .object(JSONObject(members)),
+      "sealedKeys": .string(Base64.encode(sealedKeys)),
+    ]
+  }
+
+  /// Returns the host's saved copy, or nil if it has none.
+  static func load(in directory: ClusterDirectory) throws -> SharedCAs? {
+    guard Files.exists(directory.sharedCAsFile) else { return nil }
+    let stored = try Files.read(directory.sharedCAsFile)
+    return SharedCAs(try? JSONValue(parsing: stored))
+  }
+
+  /// Saves this value as the host's copy unless that copy is newer, and updates the CA files to
+  /// match the copy.
+  func save(in directory: ClusterDirectory, replacesNewer: Bool = false) throws {
+    try directory.withFilesLocked {
+      var newest = self
+      if !replacesNewer, let saved = try Self.load(in: directory), saved.generation > generation {
+        newest = saved
+      }
+      try Files.update(directory.sharedCAsFile, to: Bytes(newest.json.text(.indented) + "\n"))
+      try newest.unpack(into: directory, key: try SymmetricKey.ofCluster(in: directory))
+    }
+  }
+
+  /// Writes the CA certificates, and also the private keys if the cluster key is given.
+  func unpack(into directory: ClusterDirectory, key: SymmetricKey?) throws {
+    if let key {
+      let keys = try keys(decryptedWith: key)
+      for name in Self.keyNames {
+        if let pem = keys[name]?.string {
+          try Files.update(directory.key(name), to: Bytes(pem))
+        } else {
+          try Files.removeTree(directory.key(name))
+        }
+      }
+    }
+    for domain in TrustDomain.allCases {
+      guard let pem = trusted[domain.caName] else { continue }
+      try Files.update(directory.certificate(domain.caName), to: Bytes(pem), mode: 0o644)
+    }
+  }
+
+  /// Returns the current signing CA of each trust domain.
+  func signers(key: SymmetricKey) throws -> [TrustDomain: CertificateAuthority] {
+    let keys = try keys(decryptedWith: key)
+    return try TrustDomain.allCases.reduce(into: [:]) { signers, domain in
+      guard let certificates = trusted[domain.caName], let pem = keys[domain.caName]?.string
+      else { return }
+      signers[domain] = CertificateAuthority(
+        certificate: try Certificate(pem: Bytes(certificates)), key: try PrivateKey(pem: Bytes(pem))
+      )
+    }
+  }
+
+  private func keys(decryptedWith key: SymmetricKey) throws -> JSONValue {
+    guard let text = key.open(sealedKeys, context: Self.context),
+      let keys = try? JSONValue(parsing: text)
+    else {
+      throw CommandError(
+        "cannot decrypt the CA private keys: this host has the wrong encryption key "
+          + "(pki/cluster.key in the cluster directory)",
+        advice: "copy pki/cluster.key from another control plane host")
+    }
+    return keys
+  }
+
+  static var keyNames: [String] {
+    TrustDomain.allCases.flatMap {
+      [$0.caName, $0.caName + TrustDomainCAs.successorSuffix]
+    }
+      + [PKIDirectory.serviceAccounts]
+  }
+}
+
+extension SymmetricKey {
+  /// Reads the key that control plane hosts share. Returns nil on other hosts.
+  static func ofCluster(in directory: ClusterDirectory) throws -> SymmetricKey? {
+    guard Files.exists(directory.clusterKey) else { return nil }
+    let digits = try Files.read(directory.clusterKey).text.filter { !$0.isWhitespace }
+    guard let key = Hex.decode(digits).flatMap(SymmetricKey.init) else {
+      throw CommandError(
+        "\(directory.clusterKey) is damaged",
+        advice: "copy pki/cluster.key from another control plane host")
+    }
+    return key
+  }
+
+  /// Reads the cluster key, and throws if it is missing.
+  static func ofControlPlaneHost(in directory: ClusterDirectory) throws -> SymmetricKey {
+    guard let key = try ofCluster(in: directory) else {
+      throw CommandError(
+        "\(directory.clusterKey) is missing",
+        advice: "copy pki/cluster.key from another control plane host")
+    }
+    return key
+  }
+}

@@ -1,0 +1,72 @@
+import Base
+import HTTP
+
+/// Every outgoing response passes through this extension, so that each request releases its flow
+/// control seat and is audited.
+extension APICore {
+  /// Returns the effect with the header fields that flow control and the audit log add to a
+  /// response.
+  mutating func finalizeResponse(_ effect: consuming Effect) -> Effect {
+    switch consume effect {
+    case .respond(let id, var response):
+      add(flows.finish(id), of: id, to: &response.fields)
+      audit?.recordResponse(id, response, at: now.wall)
+      return .respond(id, response)
+    case .head(let id, let status, var fields):
+      add(flows.fields(of: id), of: id, to: &fields)
+      audit?.recordResponseStart(id, APIResponse(status, fields), at: now.wall)
+      return .head(id, status, fields)
+    case .body(let id, let bytes, let isLast):
+      audit?.recordBody(id, bytes)
+      if isLast { finishRequest(id) }
+      return .body(id, bytes, isLast: isLast)
+    case .abort(let id):
+      finishRequest(id)
+      return .abort(id)
+    case let other: return other
+    }
+  }
+
+  mutating func finishRequest(_ id: RequestID) {
+    flows.finish(id)
+    audit?.recordEnd(id, at: now.wall)
+  }
+
+  /// Hands the request over to the shell, which relays the response from another server.
+  ///
+  /// A browser may receive that response on the dashboard's origin, anonymously or with a dashboard
+  /// session. Such a response is sandboxed in its own origin, so that its scripts cannot read the
+  /// session key.
+  mutating func handOver(_ id: RequestID) {
+    let sandbox: HeaderFields = ["content-security-policy": "sandbox allow-scripts allow-forms"]
+    let isConfined = exchanges[id].map { $0.requester == .anonymous || $0.request.hasPageKey }
+    handOver(id, adding: isConfined == true ? sandbox : HeaderFields())
+  }
+
+  /// Hands the request over to the shell, which adds `fields` to the response.
+  mutating func handOver(_ id: RequestID, adding fields: HeaderFields) {
+    removeRequest(id)
+    var fields = fields
+    add(flows.finish(id), of: id, to: &fields)
+    emit(.handOver(id, fields))
+  }
+
+  mutating func auditRelayProgress(_ id: RequestID, _ progress: RelayProgress) {
+    switch progress {
+    case .started(let status): audit?.recordResponseStart(id, APIResponse(status), at: now.wall)
+    case .ended: audit?.recordEnd(id, at: now.wall)
+    }
+  }
+
+  /// Audits a request that the shell rejected before it was fully received.
+  mutating func auditRejected(_ request: APIRequest, _ response: APIResponse) {
+    let id = nextInternalID()
+    audit?.recordArrival(id, request, at: now.wall)
+    audit?.recordResponse(id, response, at: now.wall)
+  }
+
+  private func add(_ flow: HeaderFields?, of id: RequestID, to fields: inout HeaderFields) {
+    if let auditID = audit?.auditID(of: id) { fields.append("audit-id", Bytes(auditID)) }
+    for field in flow ?? HeaderFields() { fields.append(field) }
+  }
+}

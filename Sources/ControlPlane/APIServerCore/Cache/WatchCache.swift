@@ -1,0 +1,252 @@
+import Base
+import EtcdAPI
+import Informers
+import JSON
+import Objects
+import ReconcilerKit
+import ReconcilerRuntimeCore
+
+/// A change of one object at one revision.
+struct ObjectChange: Sendable {
+  let revision: Int64
+  /// Nil if the object was created.
+  let old: StoredObject?
+  /// Nil if the object was deleted.
+  let new: StoredObject?
+}
+
+/// The API server's cache: all API objects at one revision, updated by one informer for
+/// `/registry/`, and their recent changes.
+///
+///     listing --> listed, decoding --> ready, loading past changes --> ready
+///
+/// The list is at the store's current revision and objects are parsed on first access, so that the
+/// API server can serve as early as possible. `BackfillReader` then loads the earlier changes. Only
+/// watches that resume from an older revision wait for them.
+struct WatchCache: Sendable {
+  struct Limits: Equatable, Sendable {
+    /// The number of revisions before the view whose changes are loaded.
+    var pastRevisions: Int64 = 20_000
+    var changesMax = 20_000
+    /// The maximum size of the encoded objects in the change window.
+    var changeBytesMax = 32 << 20
+  }
+
+  private(set) var view = ClusterView(isFullyIndexed: false)
+  private(set) var window: ChangeWindow
+  var labels = ObjectLabelIndex()
+  private(set) var unreadable = UnreadableKeys()
+  private var newlyUnreadable: [UnreadableKey] = []
+  private let crashContext: CrashContext
+  private let limits: Limits
+  private var informer = Informer(Collection.registry.prefix)
+  /// Nil once the past changes are loaded.
+  private var past: BackfillReader?
+  /// The JSON subtrees that the view's objects share.
+  private let subtrees = Guarded(SharedSubtrees.forAPIObjects)
+  /// Nil once the initial list is complete.
+  private var initialList: InitialList? = InitialList(after: nil)
+
+  /// An action that the cache requests from its owner, or an update of its view.
+  enum Action: Sendable {
+    /// Request these keys, and decode the previous page. There is no page at the start of a list or
+    /// during a relist.
+    case list(RangeRequest, ListedPage?)
+    /// Decode the last page of the initial list.
+    case decodeObjects(ListedPage)
+    /// A list is complete, and the watch must start from here.
+    case listed(Update)
+    case changed(Update)
+    case requestProgress(StoreWatchID)
+  }
+
+  /// The changes that were applied to the view. The window ends with the same changes.
+  struct Update: Sendable {
+    var changes: [ObjectChange]
+    /// Whether the changes come from a list. The individual changes in between are then unknown,
+    /// and the window restarts here.
+    var isRelist = false
+  }
+
+  init(limits: Limits = Limits(), crashContext: CrashContext = CrashContext()) {
+    self.crashContext = crashContext
+    self.limits = limits
+    window = ChangeWindow(countMax: limits.changesMax, bytesMax: limits.changeBytesMax)
+    informer.accumulatesPages = false
+  }
+
+  /// The revision of the view, or 0 until the initial list is complete.
+  var revision: Int64 { isReady ? informer.revision : 0 }
+  var nextDue: Instant? {
+    [informer.nextDue, past?.informer.nextDue].compactMap { $0 }.min()
+  }
+
+  /// Whether the view is at least as new as the store was when the cache started.
+  var isReady: Bool { initialList == nil }
+
+  // MARK: - Listing and watching
+
+  mutating func beginListing() -> Action? { action(informer.startListing()) }
+
+  mutating func startWatch(_ watch: StoreWatchID) -> WatchCreateRequest {
+    informer.startWatch(watch)
+  }
+
+  mutating func handle(list result: StoreResult, now: Instant, random: inout PRNG) -> Action? {
+    let next = informer.handle(result, now: now, random: &random)
+    guard case .range(let page) = result else { return action(next) }
+    return action(next, after: page.kvs)
+  }
+
+  mutating func handle(_ delivery: StoreDelivery, now: Instant, random: inout PRNG) -> Action? {
+    action(informer.handle(delivery, now: now, random: &random))
+  }
+
+  /// Returns the actions whose timers have expired.
+  mutating func due(_ now: Instant) -> [Action] {
+    [informer.dueAction(now: now), past?.due(now)].compactMap { $0.flatMap { action($0) } }
+  }
+
+  private mutating func action(_ next: Informer.Action, after page: [KeyValue] = []) -> Action? {
+    switch next {
+    case .list(let request) where request.revision == 0:
+      initialList = initialList.map { InitialList(after: $0) }
+      return .list(request, nil)
+    case .list(let request):
+      return .list(request, initialList?.page(page, isLast: false, sharing: subtrees))
+    case .listed(let found):
+      if let last = initialList?.page(found, isLast: true, sharing: subtrees) {
+        return .decodeObjects(last)
+      }
+      // In the order of the keys, as the store lists them.
+      let known = view.objects(in: .registry)
+      unreadable = UnreadableKeys()
+      return .listed(restartWindow(apply(Informer.changes(found, against: known))))
+    case .changed(let changes):
+      let applied = apply(changes)
+      for change in applied { if let past = PastChange(change) { window.append(past) } }
+      return .changed(Update(changes: applied))
+    case .requestProgress(let watch): return .requestProgress(watch)
+    case .pause: return nil
+    }
+  }
+
+  /// Adds a decoded page. Returns nil until the initial list is complete.
+  mutating func handle(_ page: PageObjects) -> Update? {
+    initialList?.add(page)
+    guard let first = initialList, first.isComplete else { return nil }
+    initialList = nil
+    informer.accumulatesPages = true
+    view = first.view
+    for entry in first.unreadable { record(entry) }
+    return restartWindow(first.changes)
+  }
+
+  private mutating func restartWindow(_ changes: [ObjectChange]) -> Update {
+    window.restart(at: informer.revision)
+    return Update(changes: changes, isRelist: true)
+  }
+
+  /// Indexes the next slice of objects for a label that is being indexed.
+  mutating func fillLabelIndex() { labels.fillSlice(from: view) }
+
+  /// Records that a request is waiting for this revision, which the store has reached.
+  mutating func requestRevision(_ revision: Int64) { informer.requireRevision(revision) }
+
+  // MARK: - Past changes
+
+  /// Whether `BackfillReader` is still running. A watch from a revision before the window must then
+  /// wait.
+  var isBackfilling: Bool { past != nil }
+
+  /// Prepares to load the changes that preceded the list that has just finished.
+  mutating func prepareBackfill() {
+    let empty = ChangeWindow(countMax: limits.changesMax, bytesMax: limits.changeBytesMax)
+    past = BackfillReader(upTo: window.startRevision, view, into: empty)
+  }
+
+  /// Starts loading the changes before the view's revision. Returns nil if there are none.
+  mutating func startBackfill(_ watch: StoreWatchID) -> WatchCreateRequest? {
+    backfill(after: max(0, (past?.end ?? 0) - limits.pastRevisions), watch)
+  }
+
+  private mutating func backfill(
+    after revision: Int64, _ watch: StoreWatchID
+  ) -> WatchCreateRequest? {
+    let request = past?.begin(after: revision, watch)
+    if request == nil { finishBackfill() }
+    return request
+  }
+
+  private mutating func finishBackfill() {
+    if let past { window.prepend(with: past.window, upTo: past.end) }
+    past = nil
+  }
+
+  /// The watch that updates the view.
+  var watch: StoreWatchID? { informer.watch }
+
+  /// The watch that loads past changes, if any.
+  var backfillWatch: StoreWatchID? { past?.informer.watch }
+
+  /// `watch` is the ID for a new watch, in case the oldest changes were compacted and the rest must
+  /// be loaded.
+  mutating func handle(
+    past delivery: StoreDelivery, watch: StoreWatchID, now: Instant
+  ) -> WatchCreateRequest? {
+    switch delivery {
+    case .events(let revision, let events):
+      past?.apply(events, upTo: revision, view, now: now)
+      if past?.isFinished == true { finishBackfill() }
+      return nil
+    // A compaction keeps the state at `oldest` but not the one before it, so previous values are
+    // available only from the next revision.
+    case .compacted(let oldest): return backfill(after: oldest, watch)
+    case .ended:
+      past = nil
+      return nil
+    }
+  }
+
+  /// Kinds that are served as stored text and whose content admission never reads. Events are not
+  /// included, because they are selected by content in large numbers.
+  static let kindsAsText: Set<Kind> = [.configMap, .customResourceDefinition, .secret]
+
+  /// Returns the unreadable keys that were found since the last call.
+  mutating func drainNewlyUnreadable() -> [UnreadableKey] {
+    defer { newlyUnreadable = [] }
+    return newlyUnreadable
+  }
+
+  private mutating func record(_ entry: UnreadableKey) {
+    unreadable[entry.key] = entry
+    newlyUnreadable.append(entry)
+  }
+
+  /// An object that becomes unreadable keeps its last state in the view, so that watches do not
+  /// report a deletion.
+  private mutating func apply(_ changes: [Informer.Change]) -> [ObjectChange] {
+    var applied: [ObjectChange] = []
+    for change in changes {
+      crashContext.set("key", change.key.text)
+      unreadable[change.key] = nil
+      if let value = change.value {
+        do throws(UndecodableObject) {
+          // Most versions are only sent on as text, and so are never parsed.
+          let new = try StoredObject.decodingLazily(
+            value, asText: Self.kindsAsText, sharing: subtrees)
+          let old = view.put(new)
+          applied.append(ObjectChange(revision: new.modRevision, old: old, new: new))
+        } catch {
+          record(UnreadableKey(value, error))
+        }
+        continue
+      }
+      guard let key = StoreKey(change.key), let old = view.remove(key) else { continue }
+      let revision = change.revision > 0 ? change.revision : informer.revision
+      applied.append(ObjectChange(revision: revision, old: old, new: nil))
+    }
+    labels.apply(applied)
+    return applied
+  }
+}

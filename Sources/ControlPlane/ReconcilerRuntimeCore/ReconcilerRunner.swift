@@ -1,0 +1,115 @@
+import Base
+import EtcdAPI
+import Informers
+import Objects
+import ReconcilerKit
+import Registry
+import Schemas
+
+/// The runtime state of one reconciler: its work queue, leader election and plans in progress.
+struct ReconcilerRunner: Sendable {
+  let reconciler: any Reconciler
+  /// Converts the reconciler's steps to transactions, with the reconciler as the writer.
+  var registry: ObjectRegistry
+  /// The client name that the cluster history shows for the reconciler's writes.
+  let client: Bytes
+  /// The informers that must be in sync: those of the reconciler, of admission and of the election.
+  var informers: [Int]
+  var queue: WorkQueue<WorkKey>
+  /// Nil for a reconciler without leader election.
+  var election: ElectionState?
+  /// Whether the reconciler currently runs and writes.
+  private(set) var isActive = false
+  /// Incremented on each deactivation, so that responses to earlier requests are ignored.
+  private(set) var term: UInt64 = 0
+  private var runs: [WorkKey: PlanRun] = [:]
+  /// The keys whose plans have unsent steps, in planning order.
+  var unsent: [WorkKey] = []
+  var keyStates: [WorkKey: WorkKeyState] = [:]
+  /// The reconciler's own index of the view, while it is active.
+  var viewIndex: (any ViewIndex)?
+  /// Quarantined objects that have not been passed to the reconciler or its index.
+  var withheldKeys: Set<StoreKey> = []
+  var inFlight = 0
+  var counters = ReconcilerStatus.Counters()
+  private let informerCount: Int
+
+  init(
+    _ reconciler: any Reconciler, registry: ObjectRegistry, informers: [Int], informerCount: Int
+  ) {
+    self.reconciler = reconciler
+    self.registry = registry
+    client = WriteOrigin.client(ofController: reconciler.name)
+    self.informers = informers
+    self.informerCount = informerCount
+    queue = WorkQueue(informers: informerCount) { $0.namespace }
+    election = reconciler.electsLeader ? .waiting(until: nil) : nil
+  }
+
+  var name: String { reconciler.name }
+  var electsLeader: Bool { reconciler.electsLeader }
+
+  /// The registry adds the version of each kind, and the subresource.
+  var fieldManager: FieldManager {
+    FieldManager(name: reconciler.fieldManager, operation: .update, apiVersion: "")
+  }
+
+  /// Whether a key is queued and fewer than `commitsMax` transactions are in flight.
+  func mayPlan(commitsMax: Int) -> Bool { isActive && queue.depth > 0 && inFlight < commitsMax }
+
+  /// Whether no key is ready or due, and no write is in flight.
+  func isIdle(at now: Instant) -> Bool {
+    queue.depth == 0 && inFlight == 0 && queue.nextDue.map { $0 > now } ?? true
+  }
+
+  // Each step calls these two methods for every reconciler. They mutate in place, because access
+  // from outside would copy the whole value.
+
+  /// Removes and returns the next key, or nil if there is none or `mayPlan` is false.
+  mutating func dequeueKey(commitsMax: Int) -> WorkKey? {
+    mayPlan(commitsMax: commitsMax) ? queue.dequeue() : nil
+  }
+
+  /// Removes and returns the keys whose plans had unsent steps when last checked.
+  mutating func drainUnsent() -> [WorkKey] {
+    defer { if !unsent.isEmpty { unsent = [] } }
+    return unsent
+  }
+
+  mutating func activate(on view: ClusterView) {
+    isActive = true
+    viewIndex = reconciler.makeIndex(of: view)
+  }
+
+  /// Drops all queued keys and plans. Responses to requests in flight are ignored.
+  mutating func deactivate() {
+    isActive = false
+    term += 1
+    queue.removeAll()
+    runs = [:]
+    keyStates = [:]
+    viewIndex = nil
+    unsent = []
+    inFlight = 0
+  }
+
+  /// Called when the process stops.
+  mutating func shutDown() {
+    deactivate()
+    if election != nil { election = .waiting(until: nil) }
+  }
+
+  subscript(run key: WorkKey) -> PlanRun? {
+    @inline(__always) get { runs[key] }
+    _modify { yield &runs[key] }
+  }
+
+  var status: ReconcilerStatus {
+    var counters = counters
+    counters.adds = queue.addCount
+    counters.retries = queue.retryCount
+    return ReconcilerStatus(
+      name: name, electsLeader: electsLeader, isLeading: election?.isLeading ?? false,
+      isActive: isActive, queueDepth: queue.depth, counters: counters)
+  }
+}

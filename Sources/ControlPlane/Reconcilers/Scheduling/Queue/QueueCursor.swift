@@ -1,0 +1,62 @@
+import Base
+import Objects
+import ReconcilerKit
+
+/// The position of the next pod in a queue bucket. The lowest cursor is scheduled first.
+struct QueueCursor: Comparable {
+  let bucket: Int
+  private(set) var position = 0
+  private var creationOrder: CreationOrder
+  let priority: Int64
+  /// Whether the pod cannot go elsewhere, and so must precede pods that could take its capacity: it
+  /// is nominated, one of its volumes is tied to a node, or part of its group is running.
+  private let isPinned: Bool
+  /// The pod's relative size, because bin packing works best with large pods first. 0 for other
+  /// profiles.
+  private let size: Int64
+
+  init(
+    bucket: Int, first pod: StoredObject, packs: Bool, _ snapshot: SchedulerSnapshot,
+    _ view: ClusterView
+  ) {
+    (self.bucket, creationOrder, priority) = (bucket, CreationOrder(pod), pod.pod?.priority ?? 0)
+    isPinned =
+      pod.nominatedNode != nil || VolumeBindingTracker.isPinned(pod, in: view)
+      || PodGroup(pod.meta).flatMap { snapshot.groups[$0.name] } != nil
+    let requested = pod.pod?.requirements.requests ?? ResourceAmounts()
+    let allocatable = (packs ? snapshot.nodes.first?.info.allocatable : nil) ?? ResourceAmounts()
+    size =
+      Score.share(requested.cpuMilli, of: allocatable.cpuMilli)
+      + Score.share(requested.memoryBytes, of: allocatable.memoryBytes)
+  }
+
+  func advanced(to pod: StoredObject) -> QueueCursor {
+    var next = self
+    (next.position, next.creationOrder) = (position + 1, CreationOrder(pod))
+    return next
+  }
+
+  static func < (left: QueueCursor, right: QueueCursor) -> Bool {
+    if left.priority != right.priority { return left.priority > right.priority }
+    if left.isPinned != right.isPinned { return left.isPinned }
+    return left.size != right.size
+      ? left.size > right.size : left.creationOrder < right.creationOrder
+  }
+}
+
+/// Orders pods by age, oldest first, and by name if they were created in the same second.
+struct CreationOrder: Comparable {
+  private let created: Int64
+  private let namespace: String
+  private let name: String
+
+  init(_ pod: StoredObject) {
+    let key = pod.objectKey
+    created = pod.meta.creationTime?.milliseconds ?? .max
+    (namespace, name) = (key?.namespace ?? "", key?.name ?? "")
+  }
+
+  static func < (left: CreationOrder, right: CreationOrder) -> Bool {
+    (left.created, left.namespace, left.name) < (right.created, right.namespace, right.name)
+  }
+}

@@ -1,0 +1,125 @@
+import Objects
+
+/// For one pod, counts the related pods in each topology domain. The InterPodAffinity and
+/// PodTopologySpread filters and scores read it.
+struct TopologyCounts {
+  private let own: PodClass
+  private let namespaceLabels: [String: [String: String]]
+  private(set) var spreads: [SpreadCount] = []
+  private(set) var domainCounts: [DomainCounts] = []
+
+  /// The relation to other pods in the same domain. A domain is the set of nodes that share a label
+  /// value.
+  enum Role {
+    /// They match all of the pod's required affinity terms.
+    case affinity
+    /// They match one of the pod's required anti-affinity terms.
+    case antiAffinity
+    /// One of their required anti-affinity terms matches the pod.
+    case existingAntiAffinity
+    /// One of their required affinity terms matches the pod.
+    case existingAffinity
+    /// A preferred term of either pod matches. The count is the sum of the weights.
+    case preferred
+  }
+
+  struct DomainCounts {
+    let role: Role
+    let topologyKey: String
+    var byDomain: [String: Int64] = [:]
+
+    func count(at node: NodeState) -> Int64 {
+      node.domain(topologyKey).flatMap { byDomain[$0] } ?? 0
+    }
+  }
+
+  private typealias Relation = (role: Role, topologyKey: String, weight: Int64)
+
+  /// Creates an instance with no pods counted.
+  init(of own: PodClass, namespaceLabels: [String: [String: String]]) {
+    (self.own, self.namespaceLabels) = (own, namespaceLabels)
+  }
+
+  init(of signature: PodSignature, in snapshot: SchedulerSnapshot) {
+    self.init(of: signature.podClass, namespaceLabels: snapshot.namespaceLabels)
+    let terms = own.interPodTerms?.spread ?? []
+    spreads = SpreadCount.all(of: terms, for: signature, snapshot.nodes)
+    for podClass in snapshot.podClasses(relatedTo: own) {
+      let (relations, spreading) = (relations(of: podClass), spreads(counting: podClass))
+      guard !relations.isEmpty || !spreading.isEmpty else { continue }
+      for (nodeIndex, pods) in snapshot.podClasses[podClass] ?? [:] {
+        count(relations, spreading, on: snapshot.nodes[nodeIndex], by: pods)
+      }
+    }
+  }
+
+  /// Whether no other pod affects this one.
+  var isEmpty: Bool { own.interPodTerms == nil && domainCounts.isEmpty }
+
+  var requiredAffinity: [PodTerm] { own.interPodTerms?.requiredAffinity ?? [] }
+
+  /// Whether no pod matches the required affinities yet but the pod itself does, so that it may be
+  /// the first.
+  var mayBeFirst: Bool {
+    domainCounts.allSatisfy { $0.role != .affinity || $0.byDomain.isEmpty }
+      && requiredAffinity.allSatisfy { selects($0, own) }
+  }
+
+  /// Returns whether adding or removing a pod of that class can change a filter's result.
+  func isAffected(by podClass: PodClass) -> Bool {
+    relations(of: podClass).contains { $0.role != .preferred && $0.role != .existingAffinity }
+      || (own.interPodTerms?.spread ?? []).contains { $0.isRequired && counts(podClass, for: $0) }
+  }
+
+  /// Counts pods that are added to a node, or removed if `step` is negative.
+  mutating func count(_ podClass: PodClass, on node: NodeState, by step: Int64) {
+    guard own.interPodTerms != nil || podClass.interPodTerms != nil else { return }
+    count(relations(of: podClass), spreads(counting: podClass), on: node, by: step)
+  }
+
+  private mutating func count(
+    _ relations: [Relation], _ spreading: [Int], on node: NodeState, by step: Int64
+  ) {
+    for index in spreading { spreads[index].count(on: node, by: step) }
+    for (role, key, weight) in relations {
+      guard let domain = node.domain(key) else { continue }
+      let known = domainCounts.firstIndex { $0.role == role && $0.topologyKey == key }
+      if known == nil { domainCounts.append(DomainCounts(role: role, topologyKey: key)) }
+      domainCounts[known ?? domainCounts.count - 1].byDomain.count(domain, by: weight * step)
+    }
+  }
+
+  private func relations(of other: PodClass) -> [Relation] {
+    var found: [Relation] = []
+    func add(_ role: Role, _ terms: [PodTerm]?, about pod: PodClass, weight: Int64 = 1) {
+      for term in terms ?? [] where selects(term, pod) {
+        found.append((role, term.topologyKey, weight))
+      }
+    }
+    if other.state != .nominated, requiredAffinity.allSatisfy({ selects($0, other) }) {
+      add(.affinity, requiredAffinity, about: other)
+    }
+    add(.antiAffinity, own.interPodTerms?.requiredAntiAffinity, about: other)
+    add(.existingAntiAffinity, other.interPodTerms?.requiredAntiAffinity, about: own)
+    add(.existingAffinity, other.interPodTerms?.requiredAffinity, about: own)
+    for (holder, object) in [(own, other), (other, own)] {
+      for preference in holder.interPodTerms?.preferences ?? [] {
+        add(.preferred, [preference.term], about: object, weight: preference.weight)
+      }
+    }
+    return found
+  }
+
+  private func spreads(counting podClass: PodClass) -> [Int] {
+    spreads.indices.filter { counts(podClass, for: spreads[$0].term) }
+  }
+
+  private func counts(_ podClass: PodClass, for term: SpreadTerm) -> Bool {
+    podClass.namespace == own.namespace && podClass.state != .terminating
+      && term.selects(podClass.labels)
+  }
+
+  private func selects(_ term: PodTerm, _ pod: PodClass) -> Bool {
+    term.selects(pod.labels, in: pod.namespace, withLabels: namespaceLabels[pod.namespace] ?? [:])
+  }
+}

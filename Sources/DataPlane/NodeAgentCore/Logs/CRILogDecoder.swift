@@ -1,0 +1,82 @@
+public import Base
+
+/// Converts a container log in the CRI format to the output that a client requested. The input may
+/// be divided anywhere.
+public struct CRILogDecoder: Sendable {
+  private let since: WallTime?
+  private let timestamps: Bool
+  private var bytesLeft: Int?
+  /// An incomplete line.
+  private var pending: [UInt8] = []
+  /// Whether the previous part ended its line.
+  private var isLineStart = true
+
+  /// A longer line cannot come from Keelson, whose parts have at most 16 KiB.
+  private static let lineBytesMax = 64 << 10
+
+  public init(_ options: ContainerLogOptions) {
+    since = options.since
+    timestamps = options.timestamps
+    bytesLeft = options.limitBytes
+  }
+
+  /// Whether the byte limit has been reached.
+  public var isDone: Bool { bytesLeft == 0 }
+
+  /// Appends bytes from the file, and writes the text of every complete line to `output`.
+  public mutating func append(_ bytes: Bytes, into output: inout ByteBuffer) {
+    var start = 0
+    for offset in 0..<bytes.count where bytes[offset] == UInt8(ascii: "\n") {
+      if isDone { return }
+      let line = bytes[start..<offset]
+      start = offset + 1
+      if pending.isEmpty {
+        write(line, into: &output)
+      } else {
+        pending.append(contentsOf: line.array)
+        let joined = Bytes(pending)
+        pending.removeAll(keepingCapacity: true)
+        write(joined, into: &output)
+      }
+    }
+    if start < bytes.count, pending.count < Self.lineBytesMax {
+      pending.append(contentsOf: bytes[start..<bytes.count].array)
+    }
+  }
+
+  /// Decodes `<time> <stream> <F or P> <text>`. As in the kubelet, other lines are skipped.
+  private mutating func write(_ line: Bytes, into output: inout ByteBuffer) {
+    guard let first = Self.space(line, from: 0), let second = Self.space(line, from: first + 1),
+      second + 2 <= line.count
+    else { return }
+    let isFullLine = line[second + 1] == UInt8(ascii: "F")
+    let time = line[0..<first]
+    defer { isLineStart = isFullLine }
+    if let since {
+      guard let written = WallTime(rfc3339: time.text), written >= since else { return }
+    }
+    if timestamps && isLineStart {
+      emit(time, into: &output)
+      emit(" ", into: &output)
+    }
+    let text = min(second + 3, line.count)
+    emit(line[text..<line.count], into: &output)
+    if isFullLine { emit("\n", into: &output) }
+  }
+
+  private mutating func emit(_ bytes: Bytes, into output: inout ByteBuffer) {
+    guard let left = bytesLeft else { return output.write(bytes) }
+    let allowed = bytes.prefix(min(left, bytes.count))
+    output.write(allowed)
+    bytesLeft = left - allowed.count
+  }
+
+  private static func space(_ line: Bytes, from start: Int) -> Int? {
+    var offset = start
+    while offset < line.count {
+      if line[offset] == UInt8(ascii: " ") { return offset }
+      offset += 1
+    }
+    return nil
+  }
+}

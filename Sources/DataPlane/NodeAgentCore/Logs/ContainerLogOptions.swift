@@ -1,0 +1,61 @@
+public import Base
+
+/// The options of a request to the kubelet's `/containerLogs` (core/v1 PodLogOptions).
+public struct ContainerLogOptions: Equatable, Sendable {
+  /// Whether to stream the log until the container exits.
+  public var follow = false
+  /// Whether to return the log of the previous attempt.
+  public var previous = false
+  /// The maximum number of lines from the end of the log; nil for all.
+  public var tailLines: Int?
+  /// The time before which lines are omitted.
+  public var since: WallTime?
+  /// Whether to prefix each line with its timestamp.
+  public var timestamps = false
+  /// The maximum number of bytes to return.
+  public var limitBytes: Int?
+
+  public init() {}
+
+  /// The error for an invalid query parameter.
+  public struct InvalidParameter: Error, Equatable, Sendable {
+    public let parameter: String
+  }
+
+  /// Parses a query without percent-decoding, because API servers send only names, digits and UTC
+  /// times. Unknown parameters are ignored.
+  public init(query: String, now: WallTime) throws(InvalidParameter) {
+    for pair in query.split(byte: "&") {
+      let sides = pair.split(byte: "=", maxSplits: 1, omittingEmptySubsequences: false)
+      let name = String(sides[0])
+      let value = sides.count > 1 ? String(sides[1]) : ""
+      switch name {
+      case "follow": follow = try Self.flag(name, value)
+      case "previous": previous = try Self.flag(name, value)
+      case "timestamps": timestamps = try Self.flag(name, value)
+      case "tailLines": tailLines = try Self.count(name, value)
+      case "limitBytes": limitBytes = try Self.count(name, value)
+      case "sinceSeconds":
+        let seconds = Int64(min(try Self.count(name, value), 1 << 40))
+        since = WallTime(milliseconds: now.milliseconds - seconds * 1000)
+      case "sinceTime":
+        guard let time = WallTime(rfc3339: value) else { throw InvalidParameter(parameter: name) }
+        since = time
+      default: break
+      }
+    }
+  }
+
+  private static func flag(_ name: String, _ value: String) throws(InvalidParameter) -> Bool {
+    switch value {
+    case "true", "1": return true
+    case "false", "0": return false
+    default: throw InvalidParameter(parameter: name)
+    }
+  }
+
+  private static func count(_ name: String, _ value: String) throws(InvalidParameter) -> Int {
+    guard let count = Int(value), count >= 0 else { throw InvalidParameter(parameter: name) }
+    return count
+  }
+}

@@ -1,0 +1,30 @@
+import JSON
+import Objects
+
+/// The total resource usage of one container attempt, read from its cgroup when it exits.
+public struct AttemptUsage: Hashable, Sendable {
+  let cpuMicroseconds: Int64
+  /// The peak includes the page cache. It is 0 if the kernel does not track a peak.
+  let peakMemoryBytes: Int64
+
+  public init(cpuMicroseconds: Int64, peakMemoryBytes: Int64) {
+    self.cpuMicroseconds = cpuMicroseconds
+    self.peakMemoryBytes = peakMemoryBytes
+  }
+
+  /// Returns the mean CPU usage and the peak memory. A run counts as at least one second, because
+  /// the runtime's own startup would inflate the usage of a very short one.
+  func usage(overMilliseconds length: Int64) -> Usage {
+    let nanocores = Int128(cpuMicroseconds) * 1_000_000 / Int128(max(length, 1000))
+    return Usage(cpuNanocores: Int64(clamping: nanocores), memoryBytes: peakMemoryBytes)
+  }
+
+  var json: JSONValue {
+    ["cpuMicroseconds": .number(cpuMicroseconds), "peakMemoryBytes": .number(peakMemoryBytes)]
+  }
+
+  init(_ reader: StateFileReader) throws(PodFileError) {
+    cpuMicroseconds = try reader["cpuMicroseconds"].integer(in: 0...Int64.max)
+    peakMemoryBytes = try reader["peakMemoryBytes"].integer(in: 0...Int64.max)
+  }
+}

@@ -1,0 +1,119 @@
+import NetworkModel
+
+/// Decides whether this node announces one address for which it is listed.
+///
+///     standby --it is listed first and no node has taken over, or the holder times out--> holder
+///        ^                                                                                  |
+///        +------------------it receives a better claim, or it is partitioned----------------+
+///
+/// As in VRRP (RFC 9568), a node takes over without a write to the store, because the lost host may
+/// have been the store's leader. Of two claims, the one with the newer record is better, and then
+/// the one whose node is listed first.
+///
+/// Time is counted in ticks, so a process that was stalled does not consider other nodes silent.
+struct AnnouncerElection: Sendable {
+  var record: BalancerRecord {
+    didSet {
+      ticksSinceHeartbeat = ticksSinceHeartbeat.filter { record.nodes.contains($0.key) }
+      // Give the new first node time to claim the address.
+      if record.term != oldValue.term { ticksSinceClaim = 0 }
+    }
+  }
+  /// The term in which this node acquired the address, or nil while it is a standby.
+  private(set) var heldSince: Int64?
+  private let node: String
+  /// The ticks since the last heartbeat of each listed node that has not timed out.
+  private var ticksSinceHeartbeat: [String: Int] = [:]
+  /// The ticks since another node's last claim, and the term of that claim.
+  private var ticksSinceClaim = 0
+  private var claimedTerm: Int64 = 0
+  /// The ticks since neighbors may last have learned another MAC address for this IP.
+  private var ticksSinceConflict = 0
+  /// The ticks since this node was listed or its process started.
+  private var age = 0
+
+  /// A node is considered down after this many ticks without a heartbeat.
+  private static let timeoutTicks = 6
+  /// The ticks that a node waits for each preceding node to take over.
+  private static let takeoverDelayTicks = 2
+  /// Announcements may be lost, so they are repeated on each of the first ticks.
+  private static let initialAnnouncementTicks = 4
+  private static let reannounceTicks = 80
+
+  init(node: String, record: BalancerRecord) {
+    self.node = node
+    self.record = record
+  }
+
+  var isHolder: Bool { heldSince != nil }
+
+  /// Whether the address must be announced to the neighbors on this tick.
+  var shouldAnnounce: Bool {
+    isHolder
+      && (ticksSinceConflict <= Self.initialAnnouncementTicks
+        || ticksSinceConflict.isMultiple(of: Self.reannounceTicks))
+  }
+
+  mutating func tick() {
+    ticksSinceHeartbeat = ticksSinceHeartbeat.mapValues { $0 + 1 }.filter {
+      $0.value < Self.timeoutTicks
+    }
+    ticksSinceClaim += 1
+    ticksSinceConflict += 1
+    age += 1
+  }
+
+  mutating func receive(_ status: LoadBalancerHeartbeat.AddressStatus, from other: String) {
+    guard other != node else { return }
+    let isListed = record.nodes.contains(other)
+    if isListed { ticksSinceHeartbeat[other] = 0 }
+    guard status.isHolder else {
+      // The first node has not claimed the address, so this node keeps it. Only a claim in the
+      // current term promotes this node.
+      if isHolder, other == record.nodes.first, status.term == record.term {
+        heldSince = record.term
+      }
+      return
+    }
+    ticksSinceConflict = 0
+    guard isListed || status.term > record.term else { return }
+    (ticksSinceClaim, claimedTerm) = (0, status.term)
+    if status.term == record.term ? precedingNodes.contains(other) : status.term > record.term {
+      heldSince = nil
+    }
+  }
+
+  /// Acquires or releases the address, based on the received heartbeats.
+  mutating func decide(hasStore: Bool) {
+    let needsWitness = !mayHoldAlone(hasStore: hasStore)
+    if needsWitness, ticksSinceHeartbeat.isEmpty {
+      // This node may be partitioned, so missing heartbeats prove nothing about other nodes.
+      (heldSince, ticksSinceClaim) = (nil, 0)
+      return
+    }
+    // Another node may have taken over during a restart, without being first in the record yet.
+    let hasListened =
+      ticksSinceHeartbeat.count == record.nodes.count - 1 || age >= Self.timeoutTicks / 2
+    let isDesignated =
+      precedingNodes.isEmpty && hasStore && hasListened && claimedTerm < record.term
+    let takeoverDelay =
+      Self.takeoverDelayTicks * precedingNodes.count { ticksSinceHeartbeat[$0] != nil }
+    // Only a recent heartbeat from another node shows that the holder failed, and not this node's
+    // link.
+    let hasWitness = ticksSinceHeartbeat.contains { $0.value <= Self.timeoutTicks / 2 }
+    let isVacant =
+      ticksSinceClaim >= Self.timeoutTicks + takeoverDelay && (hasWitness || !needsWitness)
+    if !isHolder, isDesignated || isVacant {
+      (heldSince, ticksSinceConflict) = (record.term, 0)
+    }
+  }
+
+  /// The nodes that come before this one.
+  private var precedingNodes: ArraySlice<String> { record.nodes.prefix { $0 != node } }
+
+  /// Whether this node may hold the address without heartbeats from other nodes. It must then reach
+  /// the store. With two nodes, either one may continue alone; with three, only the first.
+  private func mayHoldAlone(hasStore: Bool) -> Bool {
+    record.nodes.count == 1 || hasStore && (record.nodes.count == 2 || precedingNodes.isEmpty)
+  }
+}

@@ -1,0 +1,54 @@
+import Netlink
+
+/// The source NAT rules. They give a client the node's address wherever the endpoint's response
+/// might otherwise bypass this node, which must reverse the translation. Both backends need them.
+///
+/// They identify Service connections by their conntrack entries, so no packet mark is needed.
+enum SourceNATRules {
+  /// The frontends that preserve the client's source address.
+  static let preservingSource = NFTSet("keeping-clients", key: FrontendKey.current)
+  /// All other node ports and external IPs. Even pod traffic is masqueraded, because it may come
+  /// from another node.
+  static let masquerading = NFTSet("hiding-clients", key: FrontendKey.current)
+  /// Detects hairpin traffic. A rule cannot compare two fields, so it adds "source . source" to
+  /// this set and then looks up "source . destination".
+  private static let hairpinPairs = NFTSet(
+    "hairpin", key: [.sourceAddress, .destinationAddress], capacity: 65536, isDynamic: true)
+
+  /// The first chain that translates the source wins, and most chains have priority 100.
+  static let priority: Int32 = 90
+
+  static func layout(_ network: NodeNetwork) -> NFTLayout {
+    // Toward a pod, masquerading would pick the link-local address of the pod's gateway.
+    let masqueradeChain = NFTChain(
+      "hide-client",
+      rules: [
+        [.destinationIsLocal, .accept],
+        [
+          .within(.destinationAddress, network.clusterRange),
+          .translateSource(to: network.nodeAddress),
+        ],
+        [.masquerade],
+      ])
+    let hairpin: NFTRule = [
+      .within(.sourceAddress, network.clusterRange),
+      .updateElement([.sourceAddress, .sourceAddress], in: hairpinPairs, seconds: 10),
+      .isMember(hairpinPairs.key, in: hairpinPairs), .goto(masqueradeChain.name),
+    ]
+    let preserveChain = NFTChain("keep-client", rules: [hairpin])
+
+    var rules = FrontendKey.rules(originallyIn: preservingSource, .goto(preserveChain.name))
+    rules += FrontendKey.rules(originallyIn: masquerading, .goto(masqueradeChain.name))
+    for range in network.serviceRanges {
+      let toClusterIP = NFTStatement.within(.originalAddress, range)
+      rules.append([
+        toClusterIP, .outside(.sourceAddress, network.clusterRange), .goto(masqueradeChain.name),
+      ])
+      rules.append([toClusterIP, .goto(preserveChain.name)])
+    }
+    let entry = NFTChain("nat-postrouting", .nat(.postrouting, priority: priority), rules: rules)
+    return NFTLayout(
+      sets: [preservingSource, masquerading, hairpinPairs],
+      chains: [masqueradeChain, preserveChain, entry])
+  }
+}

@@ -1,0 +1,58 @@
+/// A node of a type-checked expression, with its names resolved and its type known.
+final class TypedNode: Sendable {
+  let form: Form
+  let type: CELType
+
+  enum Form: Sendable {
+    case constant(Value)
+    case variable(String)
+    /// A loop variable, indexed from the outermost one.
+    case local(Int)
+    case field(TypedNode, Value, FieldUse)
+    /// The first overload that accepts the argument values is called.
+    case call([Overload], [TypedNode])
+    /// `||` short-circuits on an operand that is true, and `&&` on one that is false.
+    case logic(shortCircuit: Bool, [TypedNode])
+    case condition(TypedNode, TypedNode, TypedNode)
+    /// `or` and `orValue` evaluate their second operand only if the first has no value.
+    case fallback(TypedNode, TypedNode, unwraps: Bool)
+    case list([Element])
+    case map([(key: TypedNode, Element)])
+    case loop(Loop)
+  }
+
+  enum FieldUse: Sendable { case plain, optional, presence }
+
+  struct Element: Sendable {
+    let value: TypedNode
+    let isOptional: Bool
+  }
+
+  /// A macro such as `all` or `map`.
+  struct Loop: Sendable {
+    let kind: Kind
+    let range: TypedNode
+    /// The number of loop variables. With two, the first is an index or a key, and the second is
+    /// its value.
+    let variableCount: Int
+    let filter: TypedNode?
+    let body: TypedNode
+
+    enum Kind: Sendable {
+      case all, exists, existsOne, filter, toList, toMap, toEntries, mapOptional, flatMapOptional
+    }
+  }
+
+  init(_ form: Form, _ type: CELType) {
+    self.form = form
+    self.type = type
+  }
+
+  /// A placeholder for an invalid subexpression. It matches every type, so it causes no further
+  /// errors.
+  static let invalid = TypedNode(.constant(.null), .dyn)
+
+  var constant: Value? {
+    if case .constant(let value) = form { value } else { nil }
+  }
+}

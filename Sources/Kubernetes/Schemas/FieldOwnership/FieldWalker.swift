@@ -1,0 +1,116 @@
+import JSON
+
+/// Traverses a value according to its merge shape. Any value is accepted: one that does not match
+/// its shape is treated as atomic.
+struct FieldWalker: Sendable {
+  let shapes: MergeShapes
+
+  /// One value within a list.
+  struct Element {
+    let path: PathElement
+    let value: JSONValue
+  }
+
+  /// The shapes of an object's members or of a list's elements.
+  enum ChildShapes {
+    case members(MergeShapes.Fields?, of: MergeShape)
+    case elements(keys: [MergeShape.Key]?, of: MergeShape)
+  }
+
+  /// Returns the shapes of a value's children, or nil if the value is atomic.
+  func childShapes(_ shape: MergeShape, _ value: JSONValue) -> ChildShapes? {
+    switch (shape, value) {
+    case (.fields(let index), .object): .members(shapes[index], of: .unknown)
+    case (.map(let element), .object): .members(nil, of: element)
+    case (.unknown, .object): .members(nil, of: .unknown)
+    case (.set, .array): .elements(keys: nil, of: .leaf(.scalar))
+    case (.list(let keys, let element), .array): .elements(keys: keys, of: element)
+    case (.leaf, _), (.fields, _), (.map, _), (.set, _), (.list, _), (.unknown, _): nil
+    }
+  }
+
+  /// Returns whether the shape has separately managed parts, regardless of the value.
+  func isGranular(_ shape: MergeShape) -> Bool {
+    switch shape {
+    case .fields, .map, .set, .list: true
+    case .leaf, .unknown: false
+    }
+  }
+
+  /// Returns the elements of a list with their path elements. Elements without an identity are
+  /// omitted.
+  func elements(_ values: [JSONValue], keys: [MergeShape.Key]?) -> [Element] {
+    values.compactMap { value in
+      Self.path(of: value, keys: keys).map { Element(path: $0, value: value) }
+    }
+  }
+
+  /// Returns nil for an element that lacks all keys, or that cannot be an element of a set.
+  static func path(of value: JSONValue, keys: [MergeShape.Key]?) -> PathElement? {
+    guard let keys else {
+      switch value {
+      case .string, .number, .bool: return .value(value)
+      case .null, .array, .object: return nil
+      }
+    }
+    guard let object = value.object else { return nil }
+    var fields: [PathElement.KeyField] = []
+    for key in keys {
+      guard let value = object[key.name] ?? key.defaultValue else { continue }
+      fields.append(PathElement.KeyField(name: key.name, value: value))
+    }
+    if fields.count > 1 { fields.sort { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) } }
+    return fields.isEmpty ? nil : .key(fields)
+  }
+}
+
+extension JSONValue {
+  /// Whether the value is null, `{}` or `[]`.
+  var isEmptyContainer: Bool {
+    switch self {
+    case .null: true
+    case .array(let elements): elements.isEmpty
+    case .object(let object): object.isEmpty
+    case .bool, .number, .string: false
+    }
+  }
+}
+
+// MARK: - The fields of an object
+
+extension FieldWalker {
+  /// Returns the fields that an applied object specifies (structured-merge-diff ToFieldSet): its
+  /// leaves, map entries and list elements, but not the objects that contain them.
+  func fields(of object: JSONObject, _ shape: MergeShape) -> FieldSet {
+    children(of: .object(object), shape)
+  }
+
+  private func children(of value: JSONValue, _ shape: MergeShape) -> FieldSet {
+    switch (childShapes(shape, value), value) {
+    case (.members(let fields, let rest), .object(let object)):
+      return FieldSet(
+        object.members.map { member in
+          let fieldShape = fields?.shape(of: member.name)
+          let children = children(of: member.value, fieldShape ?? rest)
+          let isLeaf = isLeaf(member.value, fieldShape ?? rest)
+          return FieldSet.Node(
+            .field(member.name), isMember: isLeaf || fieldShape == nil, children: children)
+        })
+    case (.elements(let keys, let element), .array(let values)):
+      return FieldSet(
+        elements(values, keys: keys).map {
+          FieldSet.Node($0.path, isMember: true, children: children(of: $0.value, element))
+        })
+    case (.members, _), (.elements, _), (nil, _): return FieldSet()
+    }
+  }
+
+  /// An empty granular list is not a leaf, because it specifies no fields.
+  private func isLeaf(_ value: JSONValue, _ shape: MergeShape) -> Bool {
+    switch value {
+    case .null: true
+    case .object(let object): object.isEmpty || childShapes(shape, value) == nil
+    case .array, .bool, .number, .string: childShapes(shape, value) == nil
+    }
+  }
+}

@@ -1,0 +1,84 @@
+import Base
+import CommandKit
+import EtcdAPI
+import ImageStore
+import ImageStoreCore
+import StoreClient
+import StoreCommands
+
+/// Completions that are read from the cluster: the names of objects, keys and images.
+struct ClusterCompletions: Sendable {
+  private let source: Source
+  /// The part of the word that precedes the name, such as `pod/`.
+  private let wordPrefix: String
+  private let typed: String
+  /// The flags on the command line, which select the cluster.
+  private let flags: [String: String]
+
+  enum Source: Sendable {
+    /// The names are the parts of the store's keys after this prefix, up to the next slash.
+    case keys(below: String)
+    case images
+  }
+
+  /// The limit on completions. Typing another letter narrows the list.
+  private static let namesMax = 500
+
+  init(_ source: Source, wordPrefix: String = "", typed: String, _ arguments: PartialArguments) {
+    self.source = source
+    self.wordPrefix = wordPrefix
+    self.typed = typed
+    flags = arguments.values
+  }
+
+  /// Returns the completed words, or none if the cluster does not respond within a second.
+  func read() -> [String] {
+    do {
+      switch source {
+      case .images: return try images().filter { $0.hasPrefix(typed) }
+      case .keys(let prefix):
+        let declared = ObjectCommand.flags("get", operands: "")
+        return try ObjectCommand.connected(declared, connection, isQuiet: true) { _, access, _ in
+          try await names(below: Bytes(prefix), access.client)
+        }
+      }
+    } catch {
+      // An error message would be printed in the middle of the user's command line.
+      return []
+    }
+  }
+
+  private var connection: [String] {
+    ClientConfiguration.environmentFlags.filter { $0 != "write-out" && $0 != "hex" }
+      .compactMap { name in flags[name].map { "--\(name)=\($0)" } } + ["--command-timeout=1s"]
+  }
+
+  private func images() throws -> [String] {
+    let cluster = try ClusterDirectory(flags["dir"] ?? ClusterDirectory.defaultPath)
+    return try ImageDirectory(cluster.images).catalog().images.flatMap(\.tags).sorted()
+  }
+
+  /// Reads one key for each name, so that a directory of a million keys costs no more than one key.
+  private func names(below prefix: Bytes, _ client: StoreClient) async throws -> [String] {
+    let keyPrefix = prefix.array + Array(typed.utf8)
+    var request = RangeRequest(
+      key: Bytes(keyPrefix.isEmpty ? [0] : keyPrefix), rangeEnd: Bytes(keyPrefix + [0xFF]),
+      limit: 1,
+      keysOnly: true)
+    var names: [String] = []
+    while names.count < Self.namesMax,
+      let key = try await client.range(request).kvs.first?.key.array
+    {
+      let slash = key.dropFirst(max(keyPrefix.count, 1)).firstIndex(of: UInt8(ascii: "/"))
+      let name = key[prefix.count..<(slash.map { $0 + 1 } ?? key.count)]
+      request.key = Bytes(prefix.array + name + [slash == nil ? 0 : 0xFF])
+      // Skip names with control characters, which are unsafe for a terminal and cannot be on a
+      // line.
+      guard let text = String(validating: name, as: UTF8.self),
+        text.unicodeScalars.allSatisfy(GoText.isPrintable)
+      else { continue }
+      names.append(wordPrefix + text)
+    }
+    return names
+  }
+}

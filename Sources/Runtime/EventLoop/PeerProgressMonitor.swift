@@ -1,0 +1,76 @@
+public import Base
+internal import Linux
+
+/// Distinguishes a slow peer from one that has stopped reading or is unreachable.
+///
+/// Any acknowledged byte counts as progress, because the kernel buffers megabytes for a slow reader
+/// and then accepts no writes for many seconds.
+public struct PeerProgressMonitor: Hashable, Sendable {
+  /// The send progress of a connection, as returned by `TCPConnection.progress`.
+  public struct Progress: Hashable, Sendable {
+    /// The total bytes that the peer's host has acknowledged.
+    public let acknowledgedCount: UInt64
+    /// The bytes that were sent but not acknowledged.
+    public let inFlightCount: Int
+    /// The bytes queued in the local kernel because the peer's window or the network is full.
+    public let unsentCount: Int
+
+    public init(acknowledgedCount: UInt64, inFlightCount: Int, unsentCount: Int) {
+      self.acknowledgedCount = acknowledgedCount
+      self.inFlightCount = inFlightCount
+      self.unsentCount = unsentCount
+    }
+
+    init(acceptedByKernel: UInt64, _ queue: OutputQueue) {
+      // The stream's end counts as a byte in the kernel's queue.
+      let unacknowledged = min(acceptedByKernel, UInt64(queue.unacknowledged))
+      acknowledgedCount = acceptedByKernel - unacknowledged
+      inFlightCount = max(0, queue.unacknowledged - queue.unsent)
+      unsentCount = queue.unsent
+    }
+  }
+
+  private var acknowledgedCount: UInt64
+  /// The time of the peer's last progress.
+  private var lastProgressAt: Instant
+
+  /// The timeout for in-flight bytes. A live host responds within a round trip, even if its window
+  /// is full.
+  public static let ackTimeout = Duration.seconds(20)
+  /// The timeout for a reader whose host responds. Its window opens in steps of up to a sixteenth
+  /// of its buffer.
+  public static let readTimeout = Duration.seconds(60)
+
+  /// Starts monitoring. If `progress` is nil, previously acknowledged bytes count as progress at
+  /// the first check.
+  public init(_ progress: Progress? = nil, at now: Instant) {
+    acknowledgedCount = progress?.acknowledgedCount ?? 0
+    lastProgressAt = now
+  }
+
+  /// Returns whether the peer has made progress since the last check, or its timeout has not
+  /// expired yet.
+  ///
+  /// - Parameters: - progress: the current send progress. - now: the time of this check. -
+  ///   hostPatience: how long a host may leave bytes unacknowledged.
+  /// - Returns: false if the peer is stalled.
+  public mutating func isPeerReading(
+    _ progress: Progress, at now: Instant, ackTimeout: Duration = PeerProgressMonitor.ackTimeout
+  ) -> Bool {
+    if progress.acknowledgedCount > acknowledgedCount {
+      acknowledgedCount = progress.acknowledgedCount
+      lastProgressAt = now
+      return true
+    }
+    let isHostSilent = progress.inFlightCount > 0
+    return now - lastProgressAt < (isHostSilent ? ackTimeout : Self.readTimeout)
+  }
+
+  /// Whether the peer has been inactive for at least `duration`.
+  public func isSilent(for duration: Duration, at now: Instant) -> Bool {
+    now - lastProgressAt >= duration
+  }
+
+  /// Records other evidence that the peer is reading.
+  public mutating func recordActivity(at now: Instant) { lastProgressAt = now }
+}

@@ -1,0 +1,73 @@
+import Base
+import EtcdAPI
+import JSON
+import Objects
+import ReconcilerKit
+
+/// One store revision, as changes to API objects. The checkers receive these in order.
+struct ObservedRevision {
+  struct Change {
+    let key: StoreKey
+    /// The previous object, or nil if the key did not exist.
+    let old: StoredObject?
+    /// The new object, or nil if the key was deleted.
+    let new: StoredObject?
+    /// The value's length, or 0 if the key was deleted.
+    let bytes: Int
+  }
+
+  let revision: Int64
+  let at: Instant
+  let changes: [Change]
+  /// The cluster state after the changes.
+  let view: ClusterView
+  /// The Txns that may have created this revision; empty for a lease expiry.
+  let authors: [TxnTracker.Entry]
+
+  /// Whether only the user can have written it.
+  var isWrittenByUser: Bool { !authors.isEmpty && authors.allSatisfy { $0.writer == .user } }
+}
+
+extension ObservedRevision {
+  /// A human-readable summary for logs.
+  var logLine: String {
+    let descriptions = changes.map { change in
+      let key = change.key.bytes.text
+      guard let new = change.new else { return "-\(key)" }
+      let sign = change.created == nil ? "~" : "+"
+      let deletionSuffix = new.meta.isBeingDeleted ? " on its way out" : ""
+      let pod = new.pod.map { " \($0.node) \($0.phase.rawValue) ready=\($0.isReady)" } ?? ""
+      let event = change.kind == .event ? " " + (new.json["message"]?.string ?? "") : ""
+      return "\(sign)\(key)\(pod)\(deletionSuffix)\(event)"
+    }
+    let writers = authors.map { "\($0.writer)" }
+    return "\(at.milliseconds) r\(revision) \(writers.joined(separator: "|")) "
+      + descriptions.joined(separator: " ")
+  }
+}
+
+extension ObservedRevision.Change {
+  var kind: Kind? {
+    if case .object(let key) = key { key.kind } else { nil }
+  }
+
+  /// The new object, if this change created it, possibly replacing one with the same name.
+  var created: StoredObject? {
+    guard let new, old?.createRevision != new.createRevision else { return nil }
+    return new
+  }
+
+  /// Whether this change started the object's deletion, or deleted it immediately.
+  var isDeletion: Bool {
+    guard let old, !old.meta.isBeingDeleted else { return false }
+    return new.map { $0.meta.isBeingDeleted || $0.createRevision != old.createRevision } ?? true
+  }
+}
+
+/// Checks an invariant of the store's history, one revision at a time.
+protocol HistoryChecker {
+  /// The name used in reports, such as `surge`.
+  static var name: String { get }
+  /// Returns a description of the violation in this revision, or nil if there is none.
+  mutating func check(_ moment: ObservedRevision) -> String?
+}

@@ -1,0 +1,40 @@
+import Base
+import JSON
+import ReconcilerKit
+
+/// A scenario for one controller in the `workloads` simulation. Each is listed in
+/// `WorkloadSimulation.stories`.
+///
+/// `reconcilers` lists only those under test. The scheduler, the pod, node, namespace and garbage
+/// collection reconcilers, and the `default` namespace are added automatically.
+protocol WorkloadScenario: ClusterScenario {
+  /// The name used with `--story`.
+  static var name: String { get }
+  /// The deliberate bugs that this scenario must detect.
+  static var plantedBugs: [PlantedBug] { get }
+
+  /// Generates the scenario. The plan lists the nodes, and a long scenario extends the plan's
+  /// timeouts.
+  init(random: inout PRNG, plan: inout ControlPlan)
+}
+
+extension WorkloadScenario {
+  /// Returns a pod template with the label `app`. Its pods are evicted from a lost node after four
+  /// seconds. With `runMilliseconds`, the container exits with `exitCode` after that time.
+  static func template(
+    app: String, image: String = "app:v1", restartPolicy: String = "Always",
+    runMilliseconds: Int? = nil, exitCode: Int = 0
+  ) -> JSONValue {
+    var metadata = JSONObject()
+    metadata["labels"] = ["app": .string(app)]
+    if let runMilliseconds {
+      metadata["annotations"] = [
+        "keelson.dev/hollow-run-time": .string("\(runMilliseconds)ms"),
+        "keelson.dev/hollow-exit-code": .string("\(exitCode)"),
+      ]
+    }
+    var spec = UserWorkload.podSpec(image: image).object ?? JSONObject()
+    spec["restartPolicy"] = .string(restartPolicy)
+    return ["metadata": .object(metadata), "spec": .object(spec)]
+  }
+}

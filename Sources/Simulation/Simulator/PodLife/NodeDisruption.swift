@@ -1,0 +1,32 @@
+import Base
+import JSON
+import NodeAgentCore
+
+/// A node condition that terminates the script's pod before the user deletes it.
+enum NodeDisruption: CaseIterable {
+  case hardPressure
+  case softPressure
+  case shutdown
+
+  static var settings: EvictionSettings {
+    var settings = EvictionSettings()
+    settings.hard[.memory] = Threshold("10%")
+    settings.soft[.memory] = Threshold("20%")
+    settings.softPeriods[.memory] = .milliseconds(500)
+    settings.podGraceSecondsMax = 10
+    return settings
+  }
+
+  /// The event that reports the condition. It is sent repeatedly, as on a real host.
+  var event: HollowNode.Event {
+    if self == .shutdown {
+      return .shutdown(NodeShutdown(id: "1", boot: "", graceSeconds: 20, criticalGraceSeconds: 10))
+    }
+    let available = AvailableResource(available: self == .hardPressure ? 5 : 15, capacity: 100)
+    return .resourcesMeasured(
+      [.memory: available], podUsage: [PodScript.uid: PodResourceUsage(total: 50)])
+  }
+
+  /// The allowed status reasons, for a pod that was terminated or never admitted.
+  var reasons: [JSONValue] { self == .shutdown ? ["Terminated", "NodeShutdown"] : ["Evicted"] }
+}
