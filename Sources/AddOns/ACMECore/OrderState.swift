@@ -24,7 +24,6 @@ public struct OrderState: Equatable, Sendable {
 
   public struct Pending: Equatable, Sendable {
     public let url: String
-    /// The certificate's private key in PEM.
     public let key: String
 
     public init(url: String, key: String) { (self.url, self.key) = (url, key) }

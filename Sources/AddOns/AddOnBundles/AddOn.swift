@@ -18,7 +18,6 @@ public struct AddOn: Sendable {
   /// The add-ons that are enabled first, and cannot be disabled before this add-on.
   public var prerequisites: [AddOn] = []
   public var cleanup: Cleanup?
-  /// Builds the add-on's bundle for a cluster.
   public let bundle: @Sendable (AddOnContext) -> AddOnBundle
 
   /// Reverts the changes that the add-on's process made to user objects, after the process has
@@ -48,7 +47,6 @@ public struct AddOn: Sendable {
   /// The label on every object that an add-on creates. Its value is the add-on's name.
   public static let label = "keelson.dev/addon"
 
-  /// Returns the add-on with this name, or throws if the catalog has no such add-on.
   public static func named(_ name: String) throws(AddOnError) -> AddOn {
     if let addOn = all.first(where: { $0.name == name }) { return addOn }
     if let advice = advice(forBuiltInFeature: name) { throw .builtInFeature(name, advice: advice) }
@@ -71,6 +69,5 @@ public struct AddOn: Sendable {
     }
   }
 
-  /// Returns the API user name of the named add-on's process.
   public static func user(of name: String) -> String { "keelson:addon:\(name)" }
 }

@@ -21,7 +21,6 @@ public struct AddOnBundle: Sendable {
 
 /// A process of an add-on, which the host's supervisor keeps running.
 public struct AddOnProcess: Hashable, Sendable {
-  /// The arguments of the `keelson` command.
   public let arguments: [String]
   /// The API path for health checks. The process is healthy while a GET returns 200 or, if this is
   /// nil, while it runs.

@@ -1,6 +1,5 @@
 /// The information about a cluster and the enabling host on which an add-on's bundle may depend.
 public struct AddOnContext: Sendable {
-  /// The cluster's directory on this host.
   public var clusterDirectory = ""
   /// The directory that contains the bundle's files and the cluster's CA certificate, `ca.crt`.
   public var directory = ""
@@ -46,7 +45,6 @@ public struct AddOnContext: Sendable {
 
   public init() {}
 
-  /// Returns the value of a setting that the add-on declares.
   subscript(setting: String) -> String {
     guard let value = settings[setting] else { preconditionFailure("\(setting) is not declared") }
     return value

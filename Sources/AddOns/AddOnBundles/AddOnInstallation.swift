@@ -16,7 +16,6 @@ public struct AddOnInstallation: Hashable, Sendable {
     self.password = password
   }
 
-  /// Decodes a file's contents. Throws unless they have the format of `encoded`.
   public init(decoding text: Bytes, file: String) throws(AddOnError) {
     let fields = try JSONValue(record: text, format: Self.format, at: file)
     guard let port = fields["port"]?.int64.flatMap({ UInt16(exactly: $0) }),

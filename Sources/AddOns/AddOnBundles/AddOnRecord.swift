@@ -32,7 +32,6 @@ public struct AddOnRecord: Hashable, Sendable {
     self.host = host
   }
 
-  /// Decodes the record of the named add-on. Throws if the ConfigMap is not a valid record.
   public init(_ name: String, configMap: JSONValue) throws(AddOnError) {
     let location = Self.address(of: name).description
     let text = Bytes(configMap["data"]?["record"]?.string ?? "")

@@ -7,7 +7,6 @@ public struct AddOnSetting: Sendable {
   public let help: String
   let format: Format
 
-  /// The valid values of a setting.
   struct Format: Sendable {
     /// Completes the sentence "The value must be ...".
     let description: String
@@ -22,7 +21,6 @@ public struct AddOnSetting: Sendable {
         && (1..<1_000_000).contains(Int(text.dropLast(2)) ?? 0)
     }
 
-    /// Returns a format that also accepts `word`.
     func or(_ word: String) -> Format {
       Format(description: "\(description), or \(word)") { $0 == word || accepts($0) }
     }

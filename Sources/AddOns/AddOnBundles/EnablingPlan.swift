@@ -65,7 +65,6 @@ extension AddOnRecord {
 }
 
 extension AddOnBundle {
-  /// The addresses of the objects, in their order.
   public var addresses: [ObjectAddress] {
     objects.map { object in
       guard let address = ObjectAddress(of: object) else {

@@ -16,7 +16,6 @@ extension JSONValue {
     self = .object(JSONObject(texts.sorted(by: <).map { .init(name: $0, value: .string($1)) }))
   }
 
-  /// The members of a JSON object that have string values.
   var stringMap: [String: String] {
     (object?.members ?? []).reduce(into: [:]) { $0[$1.name] = $1.value.string }
   }

@@ -2,8 +2,7 @@ public import JSON
 public import KubeClientCore
 
 extension ObjectAddress {
-  /// Returns why the object at this address is unhealthy, or nil if it is healthy. `object` is nil
-  /// if it does not exist.
+  /// Returns why the object is unhealthy. `object` is nil if it does not exist.
   public func unhealthyReason(of object: JSONValue?) -> String? {
     guard let object else { return "\(self) is missing" }
     guard object["metadata"]?["deletionTimestamp"]?.string == nil else {
@@ -30,7 +29,7 @@ extension ObjectAddress {
 }
 
 extension JSONValue {
-  /// The reason why this pod is not ready, or nil if its status has none.
+  /// The reason why this pod is not ready, if its status gives one.
   public var podWaitingReason: String? {
     let containers = self["status"]?["containerStatuses"]?.array ?? []
     let conditions = self["status"]?["conditions"]?.array ?? []

@@ -6,7 +6,6 @@ extension JSONValue {
     JSONMergePatch.apply(["metadata": ["labels": [AddOn.label: .string(addOn)]]], to: self)
   }
 
-  /// Whether the named add-on created this object.
   public func belongs(to addOn: String) -> Bool {
     self["metadata"]?["labels"]?[AddOn.label]?.string == addOn
   }

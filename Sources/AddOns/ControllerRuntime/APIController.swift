@@ -35,7 +35,6 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
 
   public var cache: ControllerCache { host.cache }
 
-  /// Whether all collections have been listed.
   public var hasListed: Bool { host.hasListed }
 
   public func start() {

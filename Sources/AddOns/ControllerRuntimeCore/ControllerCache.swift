@@ -42,7 +42,6 @@ public struct ControllerCache: Sendable {
     }.map { .object($0.json) }
   }
 
-  /// Applies an event of the collection's watch.
   @discardableResult
   public mutating func apply(_ event: CollectionChange, to collection: FollowedCollection)
     -> [Change]

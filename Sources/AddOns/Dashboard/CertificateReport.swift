@@ -7,7 +7,6 @@ import Linux
 public enum CertificateReport: Sendable {
   /// Read every `.crt` file in this directory, recursively.
   case directory(String)
-  /// Read these files.
   case files([String])
 
   /// Returns the state that `keelson status` gives to a certificate with these dates.

@@ -23,7 +23,6 @@ public struct Query: Sendable {
     return try parser.parseSelector()
   }
 
-  /// Evaluates the query at one time.
   public func evaluate(
     at time: Int64, over source: some SeriesSource, limits: QueryLimits = QueryLimits()
   ) throws -> QueryResult {

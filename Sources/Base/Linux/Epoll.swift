@@ -162,7 +162,6 @@ public struct SignalDescriptor: ~Copyable {
 
   public var rawValue: Int32 { descriptor.rawValue }
 
-  /// Returns the next pending signal, or nil.
   public func next() throws(Errno) -> Signal? {
     let outcome = clinux_signalfd_take(descriptor.rawValue)
     if -outcome == Errno.wouldBlock.rawValue { return nil }

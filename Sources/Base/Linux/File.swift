@@ -39,7 +39,6 @@ public struct FileStatus: Hashable, Sendable {
   public let mode: UInt32
   public let owner: UInt32
   public let group: UInt32
-  /// The number of hard links.
   public let linkCount: UInt64
   public let device: UInt64
   public let inode: UInt64
@@ -96,7 +95,6 @@ public enum Files {
     return FileDescriptor(owning: try check(outcome))
   }
 
-  /// Returns a file's entire contents.
   public static func read(_ path: String) throws(Errno) -> Bytes {
     try open(path, .read).readToEnd()
   }
@@ -220,7 +218,6 @@ public enum Files {
     _ = try check(unsafe clinux_symlink(target, clinux_at_cwd, path))
   }
 
-  /// Returns the target of a symbolic link.
   public static func linkTarget(_ path: String) throws(Errno) -> String {
     var buffer = [CChar](repeating: 0, count: 4097)
     // Safety: the call writes at most 4096 bytes; the last stays zero.

@@ -193,13 +193,11 @@ public enum StandardStream: Int32, Sendable {
 
   public var isTerminal: Bool { clinux_is_terminal(rawValue) == 1 }
 
-  /// The width of the terminal, or nil if the stream is not a terminal.
   public var terminalColumns: Int? {
     let columns = clinux_terminal_columns(rawValue)
     return columns > 0 ? Int(columns) : nil
   }
 
-  /// The height of the terminal, or nil if the stream is not a terminal.
   public var terminalRows: Int? {
     let rows = clinux_terminal_rows(rawValue)
     return rows > 0 ? Int(rows) : nil

@@ -13,10 +13,8 @@ public enum Machine {
     WallTime(milliseconds: clinux_wall_nanoseconds() / 1_000_000)
   }
 
-  /// CPU time that the calling thread has used.
   public static func threadCPUTime() -> Duration { .nanoseconds(clinux_thread_cpu_nanoseconds()) }
 
-  /// CPU time that all threads of this process have used.
   public static func processCPUTime() -> Duration { .nanoseconds(clinux_process_cpu_nanoseconds()) }
 
   /// The number of processors that this process may run on.
@@ -68,13 +66,11 @@ public enum Machine {
     return lines
   }
 
-  /// The value of an environment variable.
   public static func environmentValue(_ name: String) -> String? {
     let prefix = name + "="
     return environment.first { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
   }
 
-  /// The path of the running program.
   public static func executablePath() throws(Errno) -> String {
     try Files.linkTarget("/proc/self/exe")
   }
@@ -87,7 +83,6 @@ public enum Machine {
     return (soft, hard)
   }
 
-  /// Raises the soft limit of open files to the hard one.
   public static func raiseOpenFilesLimit() throws(Errno) {
     let limit = try openFilesLimit()
     _ = try check(clinux_set_limit_open_files(limit.hard, limit.hard))
@@ -138,7 +133,6 @@ public enum Machine {
     _ = try check(clinux_daemonize_session())
   }
 
-  /// The ID of the calling process.
   public static var processID: Int32 { clinux_process_id() }
 
   /// The effective user; 0 is root.

@@ -73,7 +73,6 @@ public enum Namespaces {
     try enter(Files.open(path, .read), .network)
   }
 
-  /// Sets the host name of the UTS namespace at `path`.
   public static func setHostName(_ name: String, in path: String) throws(Errno) {
     // Safety: the call reads the name up to its zero and keeps no pointer.
     _ = try within(.uts, at: path) { () throws(Errno) in

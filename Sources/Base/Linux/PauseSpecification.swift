@@ -14,7 +14,6 @@ public struct PauseSpecification: Sendable {
 
   public init() {}
 
-  /// Creates the process and returns its PID.
   func start(at gate: inout clinux_gate) throws(Errno) -> Int32 {
     var opened: [Int32] = []
     defer { for number in opened where number >= 0 { _ = clinux_close(number) } }

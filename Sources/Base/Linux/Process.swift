@@ -3,7 +3,7 @@ internal import CLinux
 
 /// How a process ended.
 public enum ProcessExit: Hashable, Sendable {
-  /// 0...255.
+  /// The code is in the range 0...255.
   case exited(code: Int32)
   case killed(Signal)
 
@@ -56,7 +56,6 @@ public struct ProcessSpecification: Sendable {
 }
 
 extension ProcessSpecification {
-  /// Calls `body` with the C form of the specification, and returns the PID.
   fileprivate func withSpawn(
     _ body: (UnsafePointer<clinux_spawn>) -> Int32
   ) throws(Errno) -> Int32 {

@@ -28,7 +28,6 @@ public struct ProcessStatus: Hashable, Sendable {
   /// Whether the process has exited but has not been reaped.
   public var isZombie: Bool { state == "Z" || state == "X" }
 
-  /// Returns the status of a process, or nil if it does not exist.
   public static func read(pid: Int32) throws(Errno) -> ProcessStatus? {
     do {
       return parse(try Files.read("/proc/\(pid)/stat").text)

@@ -63,7 +63,6 @@ public struct Socket: ~Copyable {
     return socket
   }
 
-  /// Accepts a pending connection, or returns nil if there is none.
   public func accept() throws(Errno) -> AcceptedSocket? {
     var peer = clinux_address()
     let outcome = unsafe clinux_accept(rawValue, &peer)

@@ -54,7 +54,6 @@ public struct NetlinkMessage: Equatable, Sendable {
     return writer.buffer.take()
   }
 
-  /// Splits a datagram into its messages.
   public static func all(in datagram: Bytes) throws(NetlinkError) -> [NetlinkMessage] {
     var messages: [NetlinkMessage] = []
     var rest = datagram

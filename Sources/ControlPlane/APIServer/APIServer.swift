@@ -196,7 +196,6 @@ public final class APIServer {
     if onReady != nil, isReady { onReady.take()?() }
   }
 
-  /// Routes a connection event to the component that is handling the request.
   private func receive(_ event: APICore.Event) {
     if case .closed(let id) = event { history?.clientDisconnected(id) }
     if dashboard?.handle(event) == true { return }

@@ -20,7 +20,6 @@ public struct APIServerConfiguration: Sendable {
   public var agents: TLSContext?
   /// The client certificate for extension API servers. Without it, they cannot be reached.
   public var frontProxy: TLSCredentials?
-  /// The file for audit events.
   public var auditLog: AuditFile?
   /// Serves the paths under `/page`. If nil, they are not found.
   public var dashboard: (any DashboardService)?

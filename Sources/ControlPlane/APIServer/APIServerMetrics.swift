@@ -24,7 +24,6 @@ final class APIServerMetrics {
     registry.addProcessMetrics()
   }
 
-  /// Renders the metrics with the core's current values.
   func render(revision: Int64, watches: Int) -> String {
     self.revision.set(revision)
     self.watches.set(watches)

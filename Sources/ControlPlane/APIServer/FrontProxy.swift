@@ -21,7 +21,6 @@ final class FrontProxy {
     let verifiesServer: Bool
   }
 
-  /// The reason why a call cannot be started.
   struct SetupError: Error {
     let text: String
   }

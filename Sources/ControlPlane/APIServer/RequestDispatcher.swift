@@ -34,7 +34,6 @@ final class RequestDispatcher {
     /// costs time.
     let wantsGzip: Bool
     var status = StatusCode.ok
-    /// Whether the response is streamed.
     var isStreaming = false
     /// Whether the core or the upstream server has been paused.
     var isCongested = false

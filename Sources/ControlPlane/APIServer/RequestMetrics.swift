@@ -16,7 +16,6 @@ final class RequestMetrics {
   private var inFlightCounts = [0, 0]
   private let longRunning: Gauge
   private var longRunningCount = 0
-  /// Returns the custom resource that a request names, if it is served now.
   var customResource: (RequestInfo.ResourceRequest) -> Resource? = { _ in nil }
 
   /// The attributes of one request at the end of its response.

@@ -26,7 +26,6 @@ final class UpstreamProxy {
     let wantsUpgrade: Bool
     /// Nil for other servers, whose failures are not cluster failures and are not logged.
     let agent: AgentRequest?
-    /// Whether the response head has been sent to the client.
     var hasHead = false
   }
 

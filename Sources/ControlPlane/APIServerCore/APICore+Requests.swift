@@ -6,7 +6,6 @@ import Objects
 import ReconcilerKit
 import ReconcilerRuntimeCore
 
-/// Request processing: authentication, authorization and handling.
 extension APICore {
   /// The maximum number of Txn conflicts for one request. Each conflict means that another write
   /// succeeded, so the store as a whole makes progress.
@@ -148,7 +147,6 @@ extension APICore {
     cache.requestRevision(revision)
   }
 
-  /// Handles the shell's response to a call made for a request.
   mutating func handleResponse(_ id: RequestID, _ result: ShellResponse) {
     if let internalRequest = internalRequests.removeValue(forKey: id) {
       return handleResponse(internalRequest, result)

@@ -72,15 +72,11 @@ public struct APICore: Core, Sendable {
     case callShell(RequestID, ShellRequest)
     /// The next effect hands the request to the shell, which adds these fields to its response.
     case handOver(RequestID, HeaderFields)
-    /// The shell forwards the request to a node agent.
     case forward(RequestID, AgentRequest)
-    /// The shell proxies the request to a pod.
     case proxy(RequestID, ProxyRequest)
     /// The shell proxies the request to an extension API server.
     case delegate(RequestID, ExtensionCall)
-    /// The shell passes the request to the dashboard.
     indirect case page(RequestID, DashboardRequest)
-    /// The shell responds to the request from the cluster history.
     indirect case history(RequestID, HistoryRequest)
     /// The shell calls `objects()` on another thread, and responds with `objectsDecoded`.
     case decodeObjects(ListedPage)
@@ -164,7 +160,6 @@ public struct APICore: Core, Sendable {
   var pipeline = WritePipeline()
   var purposes: [StoreCallID: CallPurpose] = [:]
   var random: PRNG
-  /// The time of the current step.
   var now = Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
   var isStopping = false
   private var nextNumber: UInt64 = 0
@@ -189,7 +184,6 @@ public struct APICore: Core, Sendable {
   /// The number of keys under `/registry/` that cannot be decoded.
   public var unreadableKeyCount: Int { cache.unreadable.count }
 
-  /// The number of open watches.
   public var watchCount: Int { hub.count }
 
   /// Whether the view is populated, so that requests can be served.

@@ -17,7 +17,6 @@ public struct Exchange: Sendable {
   @IndirectOptional var requester: UserInfo?
   /// Whether flow control has classified the request.
   var isClassified = false
-  /// Whether the request is authorized.
   public var isAuthorized = false
   /// Whether the view contains every write that any API server acknowledged before the request
   /// arrived. Rejections and lists wait for this.
@@ -46,7 +45,6 @@ public struct Exchange: Sendable {
   @IndirectOptional var deletion: CollectionDeletion?
   /// The progress of a multi-step request, as defined by its handler.
   public var progress = 0
-  /// The progress of a list.
   var list: ListProgress?
   /// The progress of a list from the view through its candidate objects.
   @IndirectOptional var selection: ListSelection?
@@ -56,7 +54,6 @@ public struct Exchange: Sendable {
   /// The request info with its custom resource resolved. The resource may change while the request
   /// waits.
   var resolved: RequestInfo?
-  /// The state of a request for a custom resource or a CRD.
   @IndirectOptional var custom: CustomProgress?
 
   private final class Origin: Sendable {
@@ -100,8 +97,8 @@ public struct Exchange: Sendable {
 }
 
 extension Exchange {
-  /// The client that the cluster history shows: the first word of the User-Agent header. It also
-  /// names who was authenticated, if the user is impersonated.
+  /// The client shown in the cluster history: the first word of the User-Agent header. For an
+  /// impersonated user, it also names the authenticated user.
   var clientName: Bytes {
     let agent = (request.fields["user-agent"] ?? Bytes()).prefix(100)
     let product = agent.prefix(agent.firstOffset { $0 <= 0x20 } ?? agent.count)
@@ -142,15 +139,12 @@ public indirect enum HandlerAction: Sendable {
   case select(ListSelection)
   /// Responds with a list, streamed in slices if it is large.
   case list(ListStream)
-  /// The exchange becomes a watch.
   case watch(WatchPlan)
   /// Hands the request to the shell, which relays bytes between a node agent and the client.
   case forward(AgentRequest)
-  /// Hands the request to the shell, which proxies it to a pod.
   case proxy(ProxyRequest)
   /// Hands the request to the shell, which proxies it to an extension API server.
   case delegate(ExtensionCall)
-  /// Hands the request to the shell, which passes it to the dashboard.
   case page(DashboardRequest)
   /// The shell responds from the cluster history.
   case history(HistoryRequest)

@@ -16,7 +16,6 @@ struct ServerContext: Sendable {
   let instant: Instant
   /// The RBAC rules at `revision`.
   let access: AccessRules
-  /// The tokens whose signatures have been verified.
   let tokens: TokenCache
   /// Nil if no OIDC issuer is configured.
   let issuerKeys: IssuerKeys?
@@ -36,7 +35,6 @@ public struct APISettings: Equatable, Sendable {
   /// accepted.
   public var tokenKeys: Bytes?
 
-  /// Whether bootstrap tokens are accepted.
   public var hasBootstrapTokens = false
   /// The issuer whose ID tokens are accepted.
   @IndirectOptional public var oidc: OIDCSettings?

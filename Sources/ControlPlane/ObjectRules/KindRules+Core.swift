@@ -3,7 +3,6 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The rules of the configuration, identity, networking and cluster kinds.
 extension KindRules {
   static let core: [Kind: KindRules] = configuration.merging(network) { row, _ in row }
     .merging(rbac) { row, _ in row }.merging(quotas) { row, _ in row }

@@ -2,7 +2,6 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The kinds of Dynamic Resource Allocation.
 extension KindRules {
   static let devices: [Kind: KindRules] = [
     .deviceClass: KindRules(countsGenerations: true, content: { $0.deviceClass($1) }),

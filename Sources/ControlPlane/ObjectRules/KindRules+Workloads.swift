@@ -1,8 +1,6 @@
 import JSON
 import Objects
 
-/// The rules of the workload, autoscaling and storage kinds, other than Deployments and
-/// ReplicaSets.
 extension KindRules {
   static let workloads: [Kind: KindRules] = [
     .daemonSet: daemonSet, .statefulSet: statefulSet,

@@ -31,7 +31,6 @@ public struct KindRules: Sendable {
   var newContent: @Sendable (inout Validator, JSONObject) -> Void = { _, _ in }
   /// Validates an update. The arguments are the new object, and the old one with defaults applied.
   var update: @Sendable (inout Validator, JSONObject, JSONObject) -> Void = { _, _, _ in }
-  /// Validates the status.
   var status: @Sendable (inout Validator, JSONObject) -> Void = { _, _ in }
 
   public static subscript(kind: Kind) -> KindRules {

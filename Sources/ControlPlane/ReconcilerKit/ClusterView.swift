@@ -51,10 +51,8 @@ public struct ClusterView: Sendable {
 
   public subscript(key: ObjectKey) -> StoredObject? { objects[.object(key)] }
 
-  /// Returns the API object with this uid.
   public func object(uid: String) -> StoredObject? { indexes.byUID[uid] }
 
-  /// Returns all objects of a kind, or those in one namespace.
   public func objects(_ kind: Kind, in namespace: String? = nil) -> ArraySlice<StoredObject> {
     counted(slice(of: kind, in: namespace))
   }
@@ -63,7 +61,6 @@ public struct ClusterView: Sendable {
     slice(of: kind, in: namespace).count
   }
 
-  /// Returns the objects that a selector matches.
   public func objects(
     _ kind: Kind, in namespace: String, matching selector: LabelSelector
   ) -> [StoredObject] {
@@ -365,7 +362,6 @@ public struct ClusterView: Sendable {
     }
   }
 
-  /// Removes a key and returns its object.
   public mutating func remove(_ key: StoreKey) -> StoredObject? {
     guard let old = objects.removeValue(forKey: key) else { return nil }
     let bytes = old.keyBytes

@@ -33,7 +33,6 @@ public struct ObjectTransaction: Hashable, Sendable {
   public struct WrittenObject: Hashable, Sendable {
     public let key: ObjectKey
     public let json: JSONObject
-    /// The JSON encoding of `json`.
     public let value: Bytes
   }
 

@@ -5,6 +5,5 @@ public import Objects
 ///
 /// An index is only an optimization. A plan must be equally correct with a newly built index.
 public protocol ViewIndex: Sendable {
-  /// Updates the index for an added, changed or deleted object. `view` already includes the change.
   mutating func update(old: StoredObject?, new: StoredObject?, in view: ClusterView)
 }

@@ -3,7 +3,6 @@ public import JSON
 /// Merges the store's certificate roles during an upgrade: adds the permissions that this version
 /// needs, and preserves an administrator's changes to the earlier version's roles.
 public struct CertificateRolesMerge {
-  /// The default roles of this version.
   let defaults: [JSONValue]
   /// The default roles that the earlier version installed.
   let previousDefaults: [JSONValue]

@@ -6,7 +6,6 @@ public import Objects
 public struct ComponentStatus: Equatable, Sendable {
   public var reconcilers: [ReconcilerStatus]
   public var informers: [InformerStatus]
-  /// The election lease, if there is one.
   public var lease: Int64?
   /// The highest revision seen in any response from the store.
   public var storeRevision: Int64
@@ -24,7 +23,6 @@ public struct ReconcilerStatus: Equatable, Sendable {
   public var isLeading: Bool
   /// Whether this replica reconciles and writes.
   public var isActive: Bool
-  /// The number of keys in the work queue.
   public var queueDepth: Int
   public var counters: Counters
 

@@ -104,7 +104,6 @@ extension ControlComponent {
     }
   }
 
-  /// Asks an informer to catch up to a revision.
   mutating func requestCatchUp(_ index: Int, _ revision: Int64) {
     informers[index].requireRevision(revision)
     performInformerAction(index, informers[index].dueAction(now: now.instant))

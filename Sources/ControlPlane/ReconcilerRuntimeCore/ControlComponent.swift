@@ -133,7 +133,6 @@ public struct ControlComponent: Core, Sendable {
   var needsEventLease = false
   var pendingCalls: [StoreCallID: CallPurpose] = [:]
   var random: PRNG
-  /// The time of the current step.
   var now = Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
   var storeRevision: Int64 = 0
   private var lastID: UInt64 = 0

@@ -47,6 +47,5 @@ enum ElectionState: Equatable, Sendable {
 }
 
 extension ElectionKeys {
-  /// The election of a built-in reconciler.
   init(_ reconciler: String) { self.init(prefix: Bytes("/election/\(reconciler)/")) }
 }

@@ -32,7 +32,6 @@ struct PlanRun: Sendable {
 
   var isFinished: Bool { steps.isEmpty && inFlight == 0 }
 
-  /// Whether the next step may be sent now.
   var maySend: Bool {
     switch order {
     case .sequential: inFlight == 0
@@ -55,7 +54,6 @@ struct PlanRun: Sendable {
     if order == .sequential { steps = [] }
   }
 
-  /// Records that the registry rejected a step.
   mutating func fail(with rejection: Rejection) {
     self.rejection = self.rejection ?? rejection
     fail()

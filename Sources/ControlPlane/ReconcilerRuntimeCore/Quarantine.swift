@@ -35,7 +35,6 @@ struct Quarantine: Sendable {
     entries.isEmpty ? nil : entries[Subject(reconciler: reconciler, key: key)]?.revision
   }
 
-  /// Returns the number of keys that are being skipped.
   func count(in view: ClusterView) -> Int {
     entries.count { $0.value.since != nil && $0.value.revision == view.revision(of: $0.key.key) }
   }

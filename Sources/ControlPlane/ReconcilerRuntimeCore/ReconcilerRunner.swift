@@ -93,7 +93,6 @@ struct ReconcilerRunner: Sendable {
     inFlight = 0
   }
 
-  /// Called when the process stops.
   mutating func shutDown() {
     deactivate()
     if election != nil { election = .waiting(until: nil) }

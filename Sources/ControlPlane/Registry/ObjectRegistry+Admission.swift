@@ -4,7 +4,6 @@ import ObjectRules
 import Objects
 public import ReconcilerKit
 
-/// Passes the registry's writes to admission webhooks and policies.
 extension ObjectRegistry {
   /// One write of one object, as seen by admission.
   struct WriteAttempt {
@@ -81,7 +80,6 @@ extension ObjectRegistry {
     return name
   }
 
-  /// Passes a deletion to webhooks and policies.
   func admitDeletion(
     of object: StoredObject, _ options: DeleteOptions, in view: ClusterView,
     _ context: AdmissionContext, _ notes: inout AdmissionNotes

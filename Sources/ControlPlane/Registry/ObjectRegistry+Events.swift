@@ -47,7 +47,6 @@ extension ObjectRegistry {
     transaction.writes.append(.putEvent(key: key, value: event.object?.bytes ?? Bytes()))
   }
 
-  /// Truncates a message at a character boundary.
   fileprivate static func truncated(_ message: String) -> String {
     guard message.utf8.count > messageBytesMax else { return message }
     var text = ""

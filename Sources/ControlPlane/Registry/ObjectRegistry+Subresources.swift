@@ -90,7 +90,6 @@ extension ObjectRegistry {
     return object.inSerializedForm(of: kind)
   }
 
-  /// A requested update of a subresource.
   struct SubresourceChange {
     let subresource: Intent.Subresource
     let old: StoredObject

@@ -167,7 +167,6 @@ extension ObjectRegistry {
     }
   }
 
-  /// Returns the current object with the status of `json`.
   private static func withStatus(
     of json: JSONObject, _ current: JSONObject, _ kind: Kind, at now: WallTime
   ) -> JSONObject {

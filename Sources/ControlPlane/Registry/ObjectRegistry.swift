@@ -32,7 +32,6 @@ public struct ObjectRegistry: Sendable {
     .objects(.resourceQuota), .objects(.runtimeClass), .objects(.storageClass),
   ]
 
-  /// The collections of admission webhooks and policies.
   public static let ruleCollections = AdmissionRules.kinds.map(Collection.objects)
 
   /// The collections that admission reads with this registry's settings.

@@ -131,7 +131,6 @@ extension JSONValue {
 }
 
 extension Intent {
-  /// Whether the intent creates an object or updates more than a subresource.
   var changesSpec: Bool {
     if case .create = self { return true }
     if case .update = self { return true }

@@ -62,7 +62,6 @@ final class LayerUnpacker {
     return LayerDirectories(properties)
   }
 
-  /// Adds the path of the entry to a system error.
   private static func addingPathToErrors(_ path: TarPath, _ body: () throws -> Void) throws {
     do {
       try body()

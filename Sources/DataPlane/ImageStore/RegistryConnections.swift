@@ -13,7 +13,6 @@ public final class RegistryConnections: Sendable {
   /// Cached, because loading the system's CA certificates takes longer than fetching a small layer.
   private let contexts = Guarded<[RegistrySettings.TLS?: TLSContext]>([:])
 
-  /// The source of the TLS settings.
   private enum Trust {
     case registry(RegistryEndpoint, RegistrySettings)
     case file(String?)

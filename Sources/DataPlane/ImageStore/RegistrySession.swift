@@ -14,7 +14,6 @@ final class RegistrySession: Sendable {
   private let connections: RegistryConnections
   private let authorization = Guarded<String?>(nil)
 
-  /// The result of one request.
   private enum Step {
     /// The content was received, with the digest that the server specified.
     case done(ContentDigest?)

@@ -2,7 +2,6 @@
 public enum ImageError: Error, Equatable, Sendable {
   case invalidName(String, reason: String)
   case settings(file: String, reason: String)
-  /// A document or an archive is malformed.
   case malformed(String, reason: String)
   case wrongPlatform(expected: Platform, available: [Platform])
   case wrongDigest(expected: ContentDigest, actual: ContentDigest)

@@ -14,12 +14,10 @@ struct RateBudget: Sendable {
     (self.interval, self.burst) = (interval, interval * (burst - 1))
   }
 
-  /// Returns the time until the namespace has a token.
   func delay(of namespace: String, at now: Instant) -> Duration {
     max(.zero, (fullAt[namespace] ?? now) - now - burst)
   }
 
-  /// Takes a token, or returns false if the namespace has none.
   mutating func tryAcquire(for namespace: String, at now: Instant) -> Bool {
     let known = fullAt[namespace]
     let start = max(known ?? now, now)

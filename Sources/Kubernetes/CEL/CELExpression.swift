@@ -47,7 +47,6 @@ public struct CELExpression: Sendable {
 
 /// The errors in an invalid expression. The description has the same format as in Kubernetes.
 public struct CompileError: Error, Equatable, Sendable, CustomStringConvertible {
-  /// The issues, sorted by position.
   public let issues: [Issue]
   private let text: String
 

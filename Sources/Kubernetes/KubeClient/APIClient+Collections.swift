@@ -6,7 +6,6 @@ public import KubeClientCore
 import Transport
 
 extension APIClient {
-  /// Returns all objects of a collection, which it reads in pages.
   public func list(_ path: String) async throws(APIFailure) -> [JSONValue] {
     let paged = path + (path.contains("?") ? "&" : "?") + "limit=500"
     var objects: [JSONValue] = []

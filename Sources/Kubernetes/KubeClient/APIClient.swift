@@ -51,7 +51,6 @@ public struct APIClient: Sendable {
     }
   }
 
-  /// Returns nil if there is no such object.
   public func get(_ path: String) async throws(APIFailure) -> JSONValue? {
     try await callIfFound("GET", path)
   }

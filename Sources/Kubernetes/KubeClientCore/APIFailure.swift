@@ -3,7 +3,6 @@ import JSON
 
 /// A failed call to the Kubernetes API.
 public struct APIFailure: Error, Equatable, Sendable, CustomStringConvertible {
-  /// The HTTP status of the response, or nil if there was no response.
   public let status: Int?
   public let description: String
 

@@ -6,7 +6,6 @@ import JSON
 /// The caller requests `target`, passes in the parts of the response, and then requests `target`
 /// again. It relists only if the server no longer has the changes since the last version.
 public struct CollectionFollower: Sendable {
-  /// The number of consecutive failed requests.
   public private(set) var failures = 0
   private let path: String
   /// The resource version from which the watch resumes, or nil if a list is needed.
@@ -32,7 +31,6 @@ public struct CollectionFollower: Sendable {
 
   private var isWatching: Bool { version != nil && status == 200 }
 
-  /// Starts a response with the given HTTP status.
   public mutating func begin(status: Int) {
     self.status = status
     unread.removeAll()
@@ -65,7 +63,6 @@ public struct CollectionFollower: Sendable {
     failures = 0
   }
 
-  /// Records a failed request.
   public mutating func fail(_ failure: APIFailure, into changes: inout [CollectionChange]) {
     failures += 1
     // The kind was removed, the version was compacted, or a restored store has not reached it.

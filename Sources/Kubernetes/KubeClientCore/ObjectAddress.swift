@@ -46,7 +46,6 @@ public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
     return "\(Self.root(of: apiVersion))\(scope)/\(plural)"
   }
 
-  /// Returns the path prefix under which the API serves a group version.
   public static func root(of apiVersion: String) -> String {
     (apiVersion.contains(byte: "/") ? "/apis/" : "/api/") + apiVersion
   }

@@ -12,12 +12,11 @@ public import JSON
 public enum ServiceLinks {
   public static let member = "services"
   public static let wildcard = "*"
-  /// The member of a node's report that says that its agent expands the wildcard.
+  /// The member of a node's report that indicates that its agent expands the wildcard.
   public static let capability = "expandsServiceLinks"
   /// A desired pod lists the Services of its namespace if there are at most this many.
   public static let listedMax = 16
 
-  /// Returns the key prefix of the Service records of a namespace.
   public static func prefix(of namespace: String) -> Bytes {
     Bytes("/network/services/\(namespace)/")
   }

@@ -9,7 +9,7 @@ public struct FieldError: Hashable, Sendable {
   public var value: String?
   public var detail: String
 
-  /// The limit for `value` and for `detail`.
+  /// The maximum size of `value` and of `detail`, in bytes.
   public static let textBytesMax = 8192
 
   public enum ErrorType: String, Sendable {
@@ -38,7 +38,6 @@ extension FieldError: CustomStringConvertible {
   /// `spec.replicas: Invalid value: -1: must be greater than or equal to 0`
   public var description: String { path.isEmpty ? message : "\(path): \(message)" }
 
-  /// The error message without the path.
   public var message: String {
     // Kubernetes prints both types the same way.
     var text = (type == .typeInvalid ? .invalid : type).rawValue

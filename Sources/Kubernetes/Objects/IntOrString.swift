@@ -30,7 +30,6 @@ public enum IntOrString: Hashable, Sendable {
     return Int64(text.dropLast())
   }
 
-  /// The direction in which a fractional result is rounded.
   public enum Rounding: Hashable, Sendable { case up, down }
 
   /// Returns the integer, or the percentage of `total` (intstr.GetScaledValueFromIntOrPercent).

@@ -19,7 +19,6 @@ extension JSONObject {
     return self[name]?.object ?? JSONObject()
   }
 
-  /// Returns the object without the named members.
   public func without(_ names: String...) -> JSONObject {
     var rest = self
     for name in names { rest[name] = nil }

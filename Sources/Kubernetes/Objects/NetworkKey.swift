@@ -29,7 +29,6 @@ public enum NetworkKey: Hashable, Sendable {
 
   public static let prefix = Bytes("/network/")
 
-  /// Returns nil if the key is not that of a network record.
   public init?(_ bytes: Bytes) {
     guard bytes.hasPrefix(Self.prefix) else { return nil }
     var start = Self.prefix.count

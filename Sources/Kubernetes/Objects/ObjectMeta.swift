@@ -38,7 +38,6 @@ public final class ObjectMeta: Sendable {
 
   public var isBeingDeleted: Bool { deletionTime != nil }
 
-  /// The controller owner reference, or nil if the object has no controller.
   public var controller: OwnerReference? { owners.first(where: \.isController) }
 
   public func isControlled(by uid: String) -> Bool {

@@ -11,7 +11,6 @@ public enum PolicyKey: Hashable, Sendable {
 
   public static let prefix = Bytes("/network/policy/")
 
-  /// Returns nil for any other key.
   public init?(_ bytes: Bytes) {
     guard bytes.hasPrefix(Self.prefix), let rest = bytes.dropFirst(Self.prefix.count).utf8 else {
       return nil

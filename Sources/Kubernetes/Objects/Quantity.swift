@@ -69,7 +69,6 @@ public struct Quantity: Sendable {
   public var isZero: Bool { nanos == 0 }
   public var isNegative: Bool { nanos < 0 }
 
-  /// Whether the value has no fractional part.
   public var isInteger: Bool { nanos % Self.nanosPerUnit == 0 }
 
   /// The value rounded away from zero to thousandths, as Kubernetes stores pod requests.
@@ -87,7 +86,6 @@ public struct Quantity: Sendable {
     return Quantity(nanos: sum, format: isZero ? other.format : format)
   }
 
-  /// Returns the difference, or nil on overflow.
   public func subtracting(_ other: Quantity) -> Quantity? {
     let (difference, overflow) = nanos.subtractingReportingOverflow(other.nanos)
     guard !overflow else { return nil }

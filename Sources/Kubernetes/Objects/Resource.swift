@@ -3,7 +3,6 @@ import Base
 /// A resource that the API serves, with its names. It is a class because every request carries one.
 public final class Resource: Sendable {
   public let kind: Kind
-  /// Whether Keelson stores this kind.
   public let isStored: Bool
   public let singular: String
   /// The short names, such as `deploy`.

@@ -42,7 +42,6 @@ public struct ResourceAmounts: Hashable, Sendable {
     }
   }
 
-  /// Sets each amount to the maximum of both values.
   public mutating func formMaximum(with other: ResourceAmounts) {
     combine(with: other) { max($0, $1) }
   }

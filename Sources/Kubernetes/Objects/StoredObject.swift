@@ -21,7 +21,7 @@ public final class StoredObject: Sendable {
     case unparsed(LazyObjectText)
   }
 
-  /// `keepsTree` may be false only if `value` is the text that `json` was parsed from. The object
+  /// `retainsTree` may be false only if `value` is the text that `json` was parsed from. The object
   /// then retains only that text, which takes a quarter of the memory, and each access to `json`
   /// parses it again.
   public init(
@@ -85,7 +85,6 @@ public final class StoredObject: Sendable {
     preconditionFailure("an object's text was read before")
   }
 
-  /// The object's key, or nil if the key is not that of an API object.
   public var objectKey: ObjectKey? {
     if case .object(let key) = key { key } else { nil }
   }

@@ -112,7 +112,6 @@ public struct DeletedPod: Equatable, Sendable {
     }
   }
 
-  /// Adds those of the events that the pod does not have yet.
   public mutating func add(_ others: [Event]) {
     let new = others.filter { !events.contains(where: $0.isDuplicate) }
     events = (new + events).sorted { $0.lastSeen < $1.lastSeen }

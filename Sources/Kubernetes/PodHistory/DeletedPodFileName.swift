@@ -14,7 +14,6 @@ public struct DeletedPodFileName: Hashable, Comparable, Sendable {
     self.init("\(pod.deletedAt.milliseconds)_\(pod.namespace)_\(pod.uid)")
   }
 
-  /// Returns nil for the name of any other file.
   public init?(_ text: String) {
     let parts = text.split(byte: "_", maxSplits: 2)
     guard parts.count == 3, let time = Int64(parts[0]), !text.utf8.contains(UInt8(ascii: "/"))

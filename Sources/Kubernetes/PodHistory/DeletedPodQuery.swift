@@ -9,7 +9,6 @@ public struct DeletedPodQuery: Equatable, Sendable {
   public let name: String
   /// Set by the API server for a user whose permission is granted within the namespace.
   public var namespaceUID = ""
-  /// The maximum number of pods to return.
   public let limit: Int
   private let uid: String
   private let owner: String

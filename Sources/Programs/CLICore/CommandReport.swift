@@ -9,7 +9,7 @@ public struct CommandReport: Sendable {
   /// Notes on what is missing from the output. They are printed to standard error.
   public var notes: [String] = []
 
-  /// Returns the text as one line. `say` escapes the other control characters.
+  /// Returns the text as one line. `printOutput` escapes the other control characters.
   public static func line(_ text: String) -> String { text.replacing(bytes: "\n", with: "\\n") }
 
   /// Aligns rows as kubectl does. A table without rows has no heading.

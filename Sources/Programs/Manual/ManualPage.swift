@@ -7,7 +7,6 @@ public struct ManualPage: Sendable {
   public let aliases: [String]
   /// The title of the chapter that contains the page.
   public let chapter: String
-  /// The content of the page's file.
   let source: String
 
   /// The page's first heading.

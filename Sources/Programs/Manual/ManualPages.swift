@@ -1,6 +1,6 @@
 import Base
 
-/// The directories in `PageResponder`, which `EmbedPlugin` embeds.
+/// The directories in `Pages`, which `EmbedPlugin` embeds.
 private let chapters: [(directory: String, title: String)] = [
   ("getting-started", "Getting started"), ("store", "Store"), ("workloads", "Workloads"),
   ("networking", "Networking"), ("security", "Security"), ("operations", "Operations"),

@@ -1,19 +1,16 @@
 internal import COpenSSL
 
 extension Certificate {
-  /// Returns whether the certificate is valid for this IP address.
   public func covers(address: String) -> Bool {
     // Safety: the call reads the string up to its NUL terminator and keeps no pointer.
     unsafe X509_check_ip_asc(pointer, address, 0) == 1
   }
 
-  /// Returns whether the certificate is valid for this host name.
   public func covers(hostName: String) -> Bool {
     // Safety: the call reads the string up to its NUL terminator and keeps no pointer.
     unsafe X509_check_host(pointer, hostName, 0, 0, nil) == 1
   }
 
-  /// Returns whether the certificate's public key matches this private key.
   public func belongs(to key: PrivateKey) -> Bool {
     defer { ERR_clear_error() }
     return unsafe X509_check_private_key(pointer, key.pointer) == 1

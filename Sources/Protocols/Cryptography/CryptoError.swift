@@ -60,7 +60,6 @@ extension CryptoError: CustomStringConvertible {
       + "\(path.isEmpty ? "FILE" : path) -out NEW_FILE"
   }
 
-  /// The error message for a log or a terminal.
   public var description: String {
     switch self {
     case .file(let path, .certificate, let reason): "certificate \(path): \(reason)"

@@ -41,7 +41,6 @@ internal import COpenSSL
     try self.init(of: key)
   }
 
-  /// Creates the public key of a private key.
   public convenience init(of key: PrivateKey) throws(CryptoError) {
     try self.init(der: try unsafe Self.subjectInfo(of: key.pointer))
   }
@@ -71,7 +70,6 @@ internal import COpenSSL
     return memory.contents
   }
 
-  /// Whether this is a P-256 key.
   var isP256: Bool { unsafe copenssl_is_p256(pointer) == 1 }
 
   private static func subjectInfo(of pointer: OpaquePointer) throws(CryptoError) -> Bytes {

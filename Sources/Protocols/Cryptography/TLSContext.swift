@@ -72,7 +72,6 @@ public struct TLSSettings: Hashable, Sendable {
     self.protocols = protocols
   }
 
-  /// Returns these settings with another policy.
   public func restricted(by policy: TLSPolicy) -> TLSSettings {
     var settings = self
     settings.policy = policy

@@ -97,7 +97,6 @@ internal import COpenSSL
 
   // MARK: - Ciphertext
 
-  /// Buffers ciphertext received from the transport.
   public func receive(_ ciphertext: Bytes) {
     guard !ciphertext.isEmpty else { return }
     // Safety: OpenSSL copies the borrowed bytes during the call.
@@ -108,7 +107,6 @@ internal import COpenSSL
     if ciphertext.count > Bounds.retainedBytes / 2 { hasLargeInputBuffer = true }
   }
 
-  /// Whether ciphertext is waiting to be sent.
   public var hasOutput: Bool { unsafe copenssl_pending(outgoing) > 0 }
 
   /// The total capacity of this session's OpenSSL buffers.
@@ -184,7 +182,6 @@ internal import COpenSSL
     return identity
   }
 
-  /// The certificate that the peer has presented, if any.
   public var peerCertificate: Certificate? {
     guard let pointer = unsafe SSL_get1_peer_certificate(ssl) else { return nil }
     return unsafe Certificate(owning: pointer)
@@ -258,7 +255,6 @@ internal import COpenSSL
     }
   }
 
-  /// Encrypts all of `plaintext`.
   public func write(_ plaintext: Bytes) throws(TLSError) {
     let outcome: Result<Void, TLSError> = unsafe plaintext.withUnsafeBytes { bytes in
       do throws(TLSError) {

@@ -11,7 +11,6 @@ public struct DNSMessage: Hashable, Sendable {
 
   public static let streamBytesMax = 65_535
 
-  /// The flag bits of the header.
   public struct Flags: OptionSet, Hashable, Sendable {
     public let rawValue: UInt16
 

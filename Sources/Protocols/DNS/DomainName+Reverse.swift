@@ -1,6 +1,5 @@
 public import Base
 
-/// Names for reverse lookups.
 extension DomainName {
   /// The domain `in-addr.arpa` (RFC 1035 §3.5).
   public static let reverseIPv4 = DomainName(octets: Array("\u{7}in-addr\u{4}arpa".utf8))

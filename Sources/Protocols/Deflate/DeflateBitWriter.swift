@@ -1,6 +1,5 @@
 /// Writes bits, least significant bit of each byte first (RFC 1951 §3.1.1).
 struct DeflateBitWriter {
-  /// The completed bytes.
   private(set) var bytes: [UInt8] = []
   private var pending = 0
   private var pendingCount = 0

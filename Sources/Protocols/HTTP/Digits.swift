@@ -15,7 +15,6 @@ func decimal(_ text: Bytes) -> UInt64? {
   return value
 }
 
-/// The value of a hexadecimal digit, or nil.
 func hexDigit(_ character: UInt8) -> UInt8? {
   switch character {
   case UInt8(ascii: "0")...UInt8(ascii: "9"): character - UInt8(ascii: "0")

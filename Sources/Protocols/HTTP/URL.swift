@@ -27,7 +27,6 @@ public struct URL: Hashable, Sendable {
   /// The query, without the leading "?".
   public let query: String?
 
-  /// Parses a URL.
   public init(_ text: String) throws(URLError) {
     let bytes = Array(text.utf8)
     if let offset = bytes.firstIndex(where: { !(0x21...0x7E).contains($0) }) {

@@ -30,7 +30,6 @@ public struct URLQuery: Hashable, Sendable {
     parameters.first { $0.name == name }?.value
   }
 
-  /// Returns every value of a parameter, in order.
   public func values(of name: String) -> [String] {
     parameters.filter { $0.name == name }.map(\.value)
   }

@@ -38,7 +38,7 @@ final class EncodedObject: Sendable {
 /// Shortcuts for objects that are held as text. Each gives the same result for any other object,
 /// only more slowly.
 extension JSONObject {
-  /// An equal object that is held as text if possible, for one that is written many times.
+  /// An equal object, held as text if possible. Use it for an object that is written many times.
   public var withText: JSONObject {
     guard encoded == nil else { return self }
     var buffer = ByteBuffer()

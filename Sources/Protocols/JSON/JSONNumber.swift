@@ -58,7 +58,6 @@ public struct JSONNumber: Hashable, Sendable {
     }
   }
 
-  /// The number as JSON text.
   public var text: String {
     switch storage {
     case .integer(let number): String(number)

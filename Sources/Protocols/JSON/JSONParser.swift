@@ -17,7 +17,6 @@ public struct JSONOptions: Hashable, Sendable {
 
   /// The maximum nesting depth of arrays and objects. 1 allows no nesting.
   public var depthMax: Int
-  /// The maximum size of the text.
   public var bytesMax: Int
   public var duplicateMembers: DuplicateMembers
   public var invalidUnicode: InvalidUnicodePolicy

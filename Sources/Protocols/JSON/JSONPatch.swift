@@ -28,7 +28,6 @@ public struct JSONPatch: Hashable, Sendable {
     self.operations = operations
   }
 
-  /// Reads a patch document.
   public init(_ document: JSONValue) throws(JSONPatchError) {
     guard let elements = document.array else { throw .notAnArray }
     guard elements.count <= Self.operationsMax else { throw .tooManyOperations(elements.count) }
@@ -67,10 +66,8 @@ public enum JSONPatchError: Error, Hashable, Sendable {
 /// The reason why an operation cannot be applied.
 public enum JSONPatchFailure: Error, Hashable, Sendable {
   case pathNotFound(JSONPointer)
-  /// The array index is invalid.
   case invalidIndex(JSONPointer)
   case testFailed(JSONPointer)
-  /// A value cannot move into itself.
   case movedIntoItself(JSONPointer)
   case copyLimitExceeded
   /// The result would be nested deeper than a parser accepts.

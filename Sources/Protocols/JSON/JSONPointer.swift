@@ -53,7 +53,6 @@ public struct JSONPointer: Hashable, Sendable {
 }
 
 extension JSONValue {
-  /// Returns the value at the pointer, or nil if there is none.
   public subscript(pointer: JSONPointer) -> JSONValue? {
     var value = self
     for token in pointer.tokens {

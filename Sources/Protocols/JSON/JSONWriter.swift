@@ -17,15 +17,14 @@ extension JSONValue {
     }
   }
 
-  /// The value as JSON text.
   public func text(_ style: JSONStyle = .compact) -> String {
     var buffer = ByteBuffer(capacity: 64)
     write(into: &buffer, style: style)
     return buffer.take().text
   }
 
-  /// Deeper values are written on one line, so that indentation cannot multiply the size of the
-  /// output by the depth.
+  /// The maximum indentation level. Deeper values are written on one line, so that indentation
+  /// cannot multiply the output size by the depth.
   static let indentedLevelsMax = 40
 
   /// `level` is the indentation level, or nil for compact output.

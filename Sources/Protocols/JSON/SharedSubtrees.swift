@@ -7,7 +7,7 @@ import Base
 /// A subtree is an object that is the value of one of the named members, or an element of that
 /// value. It stays in the table at least as long as a value refers to it.
 public struct SharedSubtrees: Sendable {
-  /// Texts of other lengths, in bytes, are not worth a lookup.
+  /// The range of text lengths, in bytes, for which a lookup is worthwhile.
   static let bytes = 24...32768
   private static let slackBytes = 128 << 10
   /// Subtrees of at least this length are found by their first bytes.
@@ -15,7 +15,7 @@ public struct SharedSubtrees: Sendable {
   private static let recentCount = 2048
 
   private let names: [String]
-  /// By the checksum of the text. If two texts collide, the later one replaces the other.
+  /// The subtrees by the checksum of their text. On a collision, the later one is kept.
   private var objects: [UInt32: EncodedObject] = [:]
   /// The checksums of recently read subtrees, by a hash of their first bytes.
   private var recent: [UInt32] = []
@@ -30,7 +30,6 @@ public struct SharedSubtrees: Sendable {
     texts = names.isEmpty ? nil : InternedStrings()
   }
 
-  /// The number of subtrees in the table.
   public var count: Int { objects.count }
 
   /// Returns nil for invalid UTF-8.

@@ -154,7 +154,6 @@ public struct ProtobufReader: Sendable {
     message = merged
   }
 
-  /// Skips the value of an unknown field.
   public mutating func skip(_ field: ProtobufField) throws(ProtobufError) {
     if field.wireType == 3 {
       try skipGroup()

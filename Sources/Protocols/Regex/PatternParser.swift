@@ -99,7 +99,8 @@ struct PatternParser {
     return Self.join(parts, RegexExpression.sequence)
   }
 
-  /// Flags between two operators, as in `a*(?i)*`, nest repetitions without any group.
+  /// Checks the nesting depth of repetitions. Flags between two operators, as in `a*(?i)*`, nest
+  /// repetitions without any group.
   private func checkDepth(of expression: RegexExpression) throws(PatternError) {
     var (inner, levels) = (expression, 0)
     while case .repetition(let body, _, _, _) = inner { (inner, levels) = (body, levels + 1) }

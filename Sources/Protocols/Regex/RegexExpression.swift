@@ -10,7 +10,6 @@ indirect enum RegexExpression {
   /// Groups are counted from 0, in the order of their opening parentheses.
   case capture(RegexExpression, group: Int)
 
-  /// Whether the expression can match without consuming a character.
   var mayBeEmpty: Bool {
     switch self {
     case .character: false

@@ -8,7 +8,6 @@ public import Linux
 public final class DirectoryWatchSource: EventSource {
   private let loop: EventLoop
   private let watch: DirectoryWatch?
-  /// The descriptor of `watch`.
   private let descriptor: Int32?
   private let handler: ([Change]) -> Void
   private var polling: RepeatingTimer?

@@ -114,7 +114,6 @@ extension EventLoop {
     return timers.remove(timer)
   }
 
-  /// The number of scheduled timers.
   public var timerCount: Int { timers.count }
 
   /// Runs `body` every `interval`, starting after the first interval. Runs missed by a stalled loop

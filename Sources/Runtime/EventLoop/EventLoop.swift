@@ -42,7 +42,6 @@ struct LoopWork {
 
   /// The monotonic time at the start of this iteration. Cheap to read, but up to one iteration old.
   public private(set) var now: Instant
-  /// The number of iterations since the loop was created.
   public private(set) var iterationCount: UInt64 = 0
 
   /// A shared buffer that connections read into before copying out the received bytes.
@@ -86,7 +85,6 @@ struct LoopWork {
 
   // MARK: - Threads
 
-  /// Whether the caller runs on this loop's thread.
   public var isOnLoop: Bool { owner.load(ordering: .relaxed) == Machine.threadToken }
 
   /// Traps on any other thread.
@@ -248,7 +246,6 @@ struct LoopWork {
     registrations[Int(number)] = Registration(source: source, generation: generation)
   }
 
-  /// Changes the events that are monitored for a registered descriptor.
   public func update(_ number: Int32, _ interest: Epoll.Readiness) {
     preconditionOnLoop()
     guard let registration = registrations[Int(number)] else {

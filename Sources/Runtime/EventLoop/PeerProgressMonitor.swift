@@ -48,12 +48,8 @@ public struct PeerProgressMonitor: Hashable, Sendable {
     lastProgressAt = now
   }
 
-  /// Returns whether the peer has made progress since the last check, or its timeout has not
-  /// expired yet.
-  ///
-  /// - Parameters: - progress: the current send progress. - now: the time of this check. -
-  ///   hostPatience: how long a host may leave bytes unacknowledged.
-  /// - Returns: false if the peer is stalled.
+  /// Returns false if the peer is stalled: it has made no progress since the last check, and its
+  /// timeout has expired. `ackTimeout` is how long its host may leave bytes unacknowledged.
   public mutating func isPeerReading(
     _ progress: Progress, at now: Instant, ackTimeout: Duration = PeerProgressMonitor.ackTimeout
   ) -> Bool {
@@ -71,6 +67,5 @@ public struct PeerProgressMonitor: Hashable, Sendable {
     now - lastProgressAt >= duration
   }
 
-  /// Records other evidence that the peer is reading.
   public mutating func recordActivity(at now: Instant) { lastProgressAt = now }
 }

@@ -51,7 +51,7 @@ public struct ChannelSettings: Sendable {
   }
 }
 
-/// A stream of bytes over TCP, encrypted where its settings have a TLS context.
+/// A byte stream over TCP, encrypted if its settings have a TLS context.
 ///
 ///     connecting -> handshaking -> open -> closing -> closed
 ///
@@ -168,7 +168,6 @@ public class Channel {
 
   public var isOpen: Bool { state == .open }
   public var isSecure: Bool { session != nil }
-  /// Whether the TCP connection is not established yet.
   var isConnecting: Bool { state == .connecting }
 
   /// The identity from the peer's verified certificate, or nil without TLS.
@@ -189,7 +188,6 @@ public class Channel {
   /// The bytes not yet accepted by the kernel.
   public var unsentCount: Int { plaintext.count + (connection?.unsentCount ?? 0) }
 
-  /// The send progress, or nil if there is no connection.
   public var progress: PeerProgressMonitor.Progress? {
     try? connection?.progress()
   }

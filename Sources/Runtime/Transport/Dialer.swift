@@ -122,7 +122,7 @@ final class Dialer {
     guard !isDone else { return }
     cancelTimer()
     attempts.removeAll { $0.channel == nil }
-    // A slow TLS handshake is no reason for another connection.
+    // A slow TLS handshake does not start another connection attempt.
     guard attempts.allSatisfy({ $0.channel?.isConnecting == true }) else { return }
     guard let address = addresses.popLast() else {
       let noAddressError = ResolveError.failed(host: endpoint.host, reason: "no IP address found")

@@ -29,7 +29,6 @@ final class Administrator {
 
   private unowned let world: SimulationWorld
   private var step = Step.choose
-  /// The host whose member is being replaced.
   private var host: SimulatedHost
   /// The connection of the most recent call.
   private var connection: Int?

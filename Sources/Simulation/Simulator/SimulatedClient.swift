@@ -316,7 +316,6 @@ final class SimulatedClient {
       .client(number, .released(openStreams[position].id)), after: .milliseconds(milliseconds))
   }
 
-  /// Delivers all delayed messages of a stream.
   private func release(_ id: ClientCore.Stream) {
     guard let position = streamIndex(of: id), let held = openStreams[position].held else { return }
     openStreams[position].held = nil

@@ -8,7 +8,6 @@ import Base
 final class SimulatedDisk: Disk {
   static let sectorBytes = 512
 
-  /// A file's content.
   final class Inode {
     var current: [UInt8] = []
     var durable: [UInt8] = []
@@ -121,7 +120,6 @@ final class SimulatedDisk: Disk {
 
   private var directories: [String: Directory] = ["": Directory()]
   private var random: PRNG
-  /// The submissions that have not run yet, in order.
   private(set) var queue = Deque<Submission>()
   /// The total size that files may have. Exceeding it fails with a no-space error.
   var capacityBytes = Int.max

@@ -363,7 +363,6 @@ extension MemberEvent {
 }
 
 extension MemberError {
-  /// Whether the error is an injected disk failure.
   var isSimulated: Bool {
     switch self {
     case .disk(let error), .log(.disk(let error)):

@@ -128,7 +128,6 @@ extension SimulatedRequest {
     }
   }
 
-  /// Decodes the response to this request.
   func response(_ bytes: Bytes) throws(ProtobufError) -> SimulatedResponse {
     switch self {
     case .range: .range(try RangeResponse(decoding: bytes))

@@ -73,7 +73,6 @@ public struct StoreEndpoint: Hashable, Sendable {
     self.port = port
   }
 
-  /// Parses a non-empty list of endpoints.
   public static func list(_ texts: [String]) throws(EndpointError) -> [StoreEndpoint] {
     var endpoints: [StoreEndpoint] = []
     for text in texts { endpoints.append(try StoreEndpoint(text)) }

@@ -9,6 +9,5 @@ public struct WatchBatch: Hashable, Sendable {
     events = response.events
   }
 
-  /// Whether this is a progress notification without events.
   public var isProgress: Bool { events.isEmpty }
 }

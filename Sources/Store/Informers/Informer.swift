@@ -104,7 +104,6 @@ public struct Informer: Sendable {
 
   public var isListed: Bool { revision > 0 }
 
-  /// The active watch, or nil if there is none.
   public var watch: StoreWatchID? {
     if case .watching(let watch) = phase { watch } else { nil }
   }
@@ -161,7 +160,6 @@ public struct Informer: Sendable {
     return request
   }
 
-  /// Handles the result of a `list` request.
   public mutating func handle(
     _ result: StoreResult, now: Instant, random: inout PRNG
   ) -> Action {
@@ -228,7 +226,6 @@ public struct Informer: Sendable {
     return request
   }
 
-  /// Handles a delivery of `watch`.
   public mutating func handle(
     _ delivery: StoreDelivery, now: Instant, random: inout PRNG
   ) -> Action {

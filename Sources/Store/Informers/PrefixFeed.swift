@@ -24,7 +24,6 @@ public struct PrefixFeed: Sendable {
     random = PRNG(seed: entropy)
   }
 
-  /// Requests the first list.
   public mutating func start(sending send: (StoreEffect) -> Void) {
     _ = perform(informer.startListing(), send)
   }

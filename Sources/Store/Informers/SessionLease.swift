@@ -20,7 +20,6 @@ public struct SessionLease: Sendable {
     self.seconds = seconds
   }
 
-  /// The ID of the lease, or nil if there is none.
   public var id: Int64? {
     switch phase {
     case .none, .granting: nil

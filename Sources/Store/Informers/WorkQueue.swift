@@ -67,7 +67,6 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     }
   }
 
-  /// The retry backoff of each key.
   private let backoff: Backoff
   private var entries: [Key: Entry] = [:]
   private let group: @Sendable (Key) -> String
@@ -82,7 +81,8 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   public private(set) var addCount: UInt64 = 0
   public private(set) var retryCount: UInt64 = 0
 
-  /// The default backoff starts as that of client-go's workqueue does, but ends at 30 s.
+  /// The default backoff has the same initial delay as client-go's workqueue, and a maximum of 30
+  /// s.
   public init(
     informers: Int, backoff: Backoff = Backoff(first: .milliseconds(5), longest: .seconds(30)),
     group: @escaping @Sendable (Key) -> String = { _ in "" }

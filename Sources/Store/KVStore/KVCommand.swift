@@ -28,8 +28,8 @@ public struct KVCommand: Hashable, Sendable {
     /// Body: an `AuthChange`.
     case auth = 14
 
-    /// The newest log format that this binary supports. Format 2 added the member list; format 3
-    /// holes in segments, promises between members and imports; and format 4 users.
+    /// The newest log format that this binary supports. Format 2 added the member list. Format 3
+    /// added holes in segments, promises between members and imports. Format 4 added users.
     public static let newestFormat: UInt64 = 4
 
     /// The log format that introduced this kind. A member stops at an unknown kind, so it must not

@@ -5,7 +5,6 @@ public import Base
 /// An empty range end means a single key, and `\0` means no upper bound. The range is empty if its
 /// end is not after its key.
 public struct KeyRange: Hashable, Sendable {
-  /// The first key.
   public let start: Bytes
   /// The exclusive end, or nil if there is no upper bound.
   public let end: Bytes?
@@ -30,7 +29,6 @@ public struct KeyRange: Hashable, Sendable {
     return key < end
   }
 
-  /// Whether the range contains no key.
   public var isEmpty: Bool {
     guard !isSingle, let end else { return false }
     return !(start < end)

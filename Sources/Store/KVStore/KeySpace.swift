@@ -36,7 +36,6 @@ public struct KeySpace: ~Copyable {
   var certificateRoles: CertificateRoles?
   var auth = AuthStore()
   let permissionCache = PermissionCache()
-  /// The number of times that the certificate roles were replaced.
   public internal(set) var certificateRolesRevision: Int64 = 0
   /// The attributes that each member published, sorted by member ID.
   public internal(set) var memberAttributes: [MemberAttributes] = []
@@ -67,7 +66,6 @@ public struct KeySpace: ~Copyable {
 
   /// The revision up to which history is compacted; 0 before the first compaction.
   public var compactRevision: Int64 { max(0, compacted) }
-  /// The number of live keys.
   public var keyCount: Int { tree.countedTotal }
   public var alarms: [AlarmMember] { alarmMembers }
   public var leaseCount: Int { lessor.count }

@@ -16,7 +16,7 @@ final class ErrorOutput {
     prefix = Bytes("[\(isPlain ? key.text : GoText.quoted(key))] ")
   }
 
-  /// Forwards the complete lines. Empty bytes are the end of the output.
+  /// Forwards the complete lines. Empty `bytes` mark the end of the output.
   func receive(_ bytes: Bytes) {
     var rest = Bytes(joining: [partial, bytes])
     var lines = ByteBuffer()

@@ -21,7 +21,6 @@ final class ProgramSessions {
     done
     """#
 
-  /// Adds the session of a program that has just started.
   func add(_ id: Int32) throws(Errno) {
     ids.insert(id)
     try update()

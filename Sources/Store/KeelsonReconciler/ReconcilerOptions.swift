@@ -51,7 +51,6 @@ public struct ReconcilerOptions: Sendable {
     self.actual = actual
   }
 
-  /// Validates the options.
   func configuration() throws(Store.Failure) -> PrefixReconciler.Configuration {
     func require(_ condition: Bool, _ message: String) throws(Store.Failure) {
       if !condition { throw Store.Failure(.invalidOptions, message) }

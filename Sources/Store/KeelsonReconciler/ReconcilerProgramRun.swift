@@ -23,7 +23,7 @@ final class ReconcilerProgramRun {
   private var reader: ReadSource?
   private var output = ByteBuffer()
   private var hasExited = false
-  /// The reason why the run fails whatever its exit code is.
+  /// The reason why the run fails regardless of its exit code.
   private var failure: String?
   private var killTimer: LoopTimer?
 

@@ -10,7 +10,6 @@ struct PrefixCache {
     let modRevision: Int64
   }
 
-  /// A key that was created, modified or deleted.
   struct Change {
     let key: Bytes
     let existed: Bool

@@ -17,9 +17,7 @@ public struct PrefixReconciler: Core {
     /// The value of this process's election key.
     public let identity: String
     public let entropy: UInt64
-    /// The maximum number of keys in progress.
     public var concurrency = 8
-    /// The time after which a run is cancelled.
     public var timeout = Duration.seconds(60)
     /// The time that a cancelled run has to end.
     public var gracePeriod = Duration.seconds(1)

@@ -1,7 +1,6 @@
 public import Base
 
 extension ClusterConfiguration {
-  /// The format version, stored in the first byte of the payload.
   static let formatVersion: UInt8 = 1
   /// The maximum number of members per list that the decoder accepts, far more than any cluster
   /// has.

@@ -24,7 +24,7 @@ public struct Message: Hashable, Sendable {
     case voteResponse(granted: Bool)
     /// AppendEntries (Raft §5.3). `entries` directly follow `previous`, and may be empty.
     case append(previous: EntryID, entries: [Entry], commit: LogIndex)
-    /// Advances the commit index to an index that the receiver acknowledged in this term. It has no
+    /// Advances the commit index to an index acknowledged by the receiver in this term. It has no
     /// response.
     case commit(LogIndex)
     /// The follower has persisted the log up to `match`.

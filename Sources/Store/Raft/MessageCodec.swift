@@ -44,7 +44,6 @@ public enum MessageCodec {
 
   // MARK: - Encoding
 
-  /// Appends the message to `buffer`.
   public static func encode(_ message: Message, into buffer: inout ByteBuffer) {
     encodeHeader(message, into: &buffer)
     guard case .append(_, let entries, _) = message.body else { return }
@@ -176,7 +175,7 @@ public enum MessageCodec {
     after previous: LogIndex, _ reader: inout Reader
   ) throws(MessageCodecError) -> [Entry] {
     let count = try reader.readNumber()
-    // Validate the count first, so that it cannot reserve more memory than the message could fill.
+    // Validate the count first, so that it cannot reserve more than the message could fill.
     guard count <= UInt64(reader.remaining) / entryBytesMin else { throw .outOfRange(count) }
     var entries: [Entry] = []
     entries.reserveCapacity(Int(count))

@@ -42,7 +42,6 @@ struct Progress {
     match = .zero
   }
 
-  /// Returns whether an append may be sent now, given the limit on in-flight bytes.
   func canSend(inflightBytesMax: Int) -> Bool {
     switch phase {
     case .probe(let isPaused): !isPaused

@@ -19,8 +19,7 @@ public struct RaftConfiguration: Sendable {
   public var uncommittedBytesMax: Int
   /// The bytes of log entries retained after compaction, so that slow followers need no snapshot.
   public var logTailBytesMax: Int
-  /// The bytes of log entries that a leader retains after compaction if a follower still needs
-  /// them.
+  /// The log bytes that a leader retains after compaction if a follower still needs them.
   public var logCatchUpBytesMax: Int
   public var plantedBug: RaftPlantedBug?
 

@@ -29,8 +29,9 @@ public enum RaftEvent: Sendable {
 
 /// An action that the application must perform for a Raft node. Effects are ordered.
 public enum RaftEffect: Hashable, Sendable {
-  /// Write the request to disk, then deliver `.stored(sequence)`. Requests must complete in order.
-  /// A later request may overwrite earlier entries, starting at the index of its first entry.
+  /// Write the request to disk, then deliver `.persisted(sequence)`. Requests must complete in
+  /// order. A later request may overwrite earlier entries, starting at the index of its first
+  /// entry.
   case persist(PersistRequest)
   /// Send the message immediately. It does not depend on pending writes (for a leader's appends,
   /// see thesis §10.2.1).
@@ -76,7 +77,6 @@ public enum Role: Hashable, Sendable {
 public struct RoleChange: Hashable, Sendable {
   public let role: Role
   public let term: Term
-  /// The leader of this term, or nil if it is unknown.
   public let leader: NodeID?
 
   public init(role: Role, term: Term, leader: NodeID?) {

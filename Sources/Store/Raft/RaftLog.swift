@@ -50,7 +50,6 @@ struct RaftLog {
   var configuration: ClusterConfiguration { configurations[configurations.count - 1].configuration }
   var configurationIndex: LogIndex { configurations[configurations.count - 1].index }
 
-  /// Returns the term at an index, or nil if the index is outside the log.
   func term(at index: LogIndex) -> Term? {
     if index == base.index { return base.term }
     guard index > base.index, index <= last.index else { return nil }
@@ -177,7 +176,6 @@ struct RaftLog {
     clampPendingPersists(to: base.index)
   }
 
-  /// Records a persist request that ends with the log's last entry.
   mutating func persistStarted(_ sequence: PersistSequence) {
     pendingPersists.append((sequence, last.index))
   }

@@ -53,8 +53,7 @@ extension RaftNode {
     tally(vote: true, of: id, into: &effects)
   }
 
-  /// Records a vote in the current election or pre-vote, and changes role if it decides the
-  /// outcome.
+  /// Records a vote or pre-vote, and changes role if it decides the outcome.
   private mutating func tally(
     vote isGranted: Bool, of voter: NodeID, into effects: inout [RaftEffect]
   ) {

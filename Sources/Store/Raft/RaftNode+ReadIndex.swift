@@ -1,8 +1,7 @@
 import Base
 
 extension RaftNode {
-  /// Starts a linearizable read. The leader adds it to a read round, and a follower forwards it to
-  /// the leader.
+  /// Starts a linearizable read: the leader adds it to a round, and a follower forwards it.
   mutating func read(_ context: ReadContext, into effects: inout [RaftEffect]) {
     if settings.plantedBug.is(.readWithoutQuorum) && hasCommittedInTerm
       || settings.plantedBug.is(.readAtFollower) && role == .follower && leader != nil

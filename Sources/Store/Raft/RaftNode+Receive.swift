@@ -33,8 +33,7 @@ extension RaftNode {
     }
   }
 
-  /// Adopts the higher term of a message if necessary. Returns false if the message must be
-  /// ignored.
+  /// Adopts a message's higher term if necessary. Returns false if it must be ignored.
   private mutating func handleHigherTerm(_ message: Message, into effects: inout [RaftEffect])
     -> Bool
   {
@@ -105,8 +104,7 @@ extension RaftNode {
     leadership.progress[position].isActive = true
     switch message.body {
     case .appendAccepted(let match):
-      // A follower cannot accept entries that this leader lacks, so such a message is forged or
-      // corrupt.
+      // A follower cannot accept entries that the leader lacks, so this is forged or corrupt.
       guard match <= log.last.index else { return }
       handleAppendAccepted(at: position, match: match, into: &effects)
     case .appendRejected(let rejected, let hint):

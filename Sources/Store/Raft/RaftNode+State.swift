@@ -25,7 +25,6 @@ struct FollowerState {
   struct ForwardedRead {
     let requestID: ReadContext
     let context: ReadContext
-    /// The number of ticks since the read was sent.
     var elapsedTicks = 0
   }
 

@@ -25,13 +25,11 @@ public struct RaftNode: Sendable {
   public internal(set) var commitIndex: LogIndex
   /// The snapshot to send to peers that are too far behind. It ends at or after the log's base.
   var snapshot: SnapshotMetadata
-  /// The snapshot that the application is currently receiving.
   var pendingSnapshot: SnapshotOffer?
 
   /// The sequence numbers of the last persist request, and of the last one that completed.
   var lastPersistRequested = PersistSequence.zero
   var lastPersistCompleted = PersistSequence.zero
-  /// Whether the hard state has changed since the last persist request.
   var isHardStateDirty = false
   /// The last persist request that contained a hard state.
   var lastHardStatePersist = PersistSequence.zero
@@ -60,7 +58,6 @@ public struct RaftNode: Sendable {
     resetElectionTimer()
   }
 
-  /// The request ID of the next forwarded read.
   var nextReadID: UInt64
 
   // MARK: - Queries
@@ -71,13 +68,11 @@ public struct RaftNode: Sendable {
   public var lastIndex: LogIndex { log.last.index }
   /// The lowest index that `entries(from:through:)` can return.
   public var firstIndex: LogIndex { log.firstIndex }
-  /// The highest index that is persisted on this node's disk.
   public var durableIndex: LogIndex { log.durableIndex }
   /// The configuration in effect, which is the latest one in the log, even if uncommitted (Raft
   /// §6).
   public var configuration: ClusterConfiguration { log.configuration }
 
-  /// The leader of this term, if known.
   public var leader: NodeID? {
     switch state {
     case .follower(let followerState): followerState.leader
@@ -92,7 +87,6 @@ public struct RaftNode: Sendable {
     log.entries(from: from, through: through)
   }
 
-  /// Returns the term of an entry, or nil if the entry is not in the log.
   public func term(at index: LogIndex) -> Term? { log.term(at: index) }
 
   /// Returns the metadata for a snapshot of the state up to `index`, which must be in the log or be
@@ -203,8 +197,7 @@ public struct RaftNode: Sendable {
       lastHardStatePersist <= lastPersistCompleted ? .send(message) : .sendAfterPersist(message))
   }
 
-  /// Sends a message after all earlier writes are durable. Used for votes and append
-  /// acknowledgements.
+  /// Sends a vote or an append acknowledgement after all earlier writes are durable.
   mutating func sendAfterPersist(
     _ body: Message.Body, to peer: NodeID, into effects: inout [RaftEffect]
   ) {
@@ -217,8 +210,7 @@ public struct RaftNode: Sendable {
     if isHardStateDirty { persist([], into: &effects) }
   }
 
-  /// Emits a persist request for entries that are already in the log, and for the hard state if it
-  /// changed.
+  /// Requests that entries already in the log, and a changed hard state, be persisted.
   mutating func persist(_ entries: [Entry], into effects: inout [RaftEffect]) {
     if settings.plantedBug.is(.termForgotten) { isHardStateDirty = false }
     lastPersistRequested = lastPersistRequested.next

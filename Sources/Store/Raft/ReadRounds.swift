@@ -44,7 +44,6 @@ struct ReadRounds {
     return true
   }
 
-  /// The number of the oldest unconfirmed round.
   var oldest: UInt64? { unconfirmed.first?.number }
 
   mutating func popOldest() -> Round? { unconfirmed.popFirst() }

@@ -73,7 +73,6 @@ final class Inbox<Element: Sendable>: Sendable {
     state.value.producer.start(self)
   }
 
-  /// Delivers an element, or ends the inbox with an error.
   func deliver(_ result: Result<Element, StoreError>) {
     switch result {
     case .success(let element): add(element)

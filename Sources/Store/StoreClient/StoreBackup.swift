@@ -19,7 +19,6 @@ public struct StoreBackup: Sendable {
     self.open = open
   }
 
-  /// Returns the file's next bytes, or nil after the last ones.
   public func next() async throws(StoreError) -> Bytes? {
     if let subscription = state.subscription.withLock({ $0 }) {
       return try await subscription.inbox.next()

@@ -110,7 +110,6 @@ public final class StoreClient: Sendable {
     return try await inbox.next()
   }
 
-  /// Sends a request and decodes its response.
   private func call<Response: ProtobufMessage>(
     _ request: UnaryRequest
   ) async throws(StoreError) -> Response {
@@ -237,7 +236,6 @@ public final class StoreClient: Sendable {
 
   // MARK: - Users and roles
 
-  /// Reads or changes users, roles or the auth setting.
   public func auth<Request: AuthRequest>(
     _ request: Request
   ) async throws(StoreError) -> Request.Response {

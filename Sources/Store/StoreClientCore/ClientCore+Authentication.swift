@@ -55,7 +55,6 @@ extension ClientCore {
     return true
   }
 
-  /// Handles the result of the client's own Authenticate call.
   mutating func handleAuthenticateResult(_ result: Result<Bytes, StoreError>) {
     let waiting = authentication.waiting
     authentication.waiting = []

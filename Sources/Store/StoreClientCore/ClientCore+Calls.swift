@@ -9,8 +9,7 @@ struct OpenCall: Sendable {
   let lease: Int64?
   /// The deadline for all attempts. Each lease renewal moves it to the lease's new expiry.
   var deadline: Instant
-  /// Whether the lease was renewed at least once, in which case the deadline means that it has
-  /// expired.
+  /// Whether the lease was ever renewed. If so, the deadline is its expiry.
   var hasRenewed = false
   var delay: RetryDelay
   var attempt: UInt32 = 0

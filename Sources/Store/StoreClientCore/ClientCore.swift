@@ -12,7 +12,6 @@ public import EtcdAPI
 /// member. Calls in progress on the old connection may still complete there.
 public struct ClientCore: Core {
   public struct Configuration: Sendable {
-    /// The number of endpoints. Effects refer to an endpoint by its index.
     public var endpointCount: Int
     /// The index of the first endpoint to use. It spreads clients over the members.
     public var initialEndpoint: Int
@@ -47,7 +46,7 @@ public struct ClientCore: Core {
   }
 
   public enum Event: CoreEvent, Sendable {
-    /// Starts a call, which ends with one `answered` report.
+    /// Starts a call, which ends with one `responded` report.
     case call(StoreCallID, UnaryRequest)
     /// Renews a lease immediately and then every third of its TTL. Each renewal is reported as a
     /// response, until one fails, the lease expires or the call is cancelled.
@@ -73,7 +72,7 @@ public struct ClientCore: Core {
   }
 
   public enum Effect: Sendable {
-    /// Sends one request to this endpoint. An `answered` event must follow, at the latest with
+    /// Sends one request to this endpoint. A `responded` event must follow, at the latest with
     /// `.deadline` after the timeout, which includes connecting.
     case call(Stream, endpoint: Int, MethodPath, Bytes, timeout: Duration)
     /// Opens a bidirectional stream and sends its first message.
@@ -108,7 +107,6 @@ public struct ClientCore: Core {
   private var retryCount: UInt64 = 0
   private var wakeAt: Instant?
   private var isClosed = false
-  /// The time of the current step.
   var now = Instant(nanoseconds: 0)
   private var pendingEffects: [Effect] = []
 
@@ -130,7 +128,6 @@ public struct ClientCore: Core {
       token: configuration.token, needsToken: configuration.login != nil)
   }
 
-  /// Whether no call or watch is in progress.
   public var isIdle: Bool { calls.isEmpty && watches.isEmpty }
 
   // MARK: - Steps
@@ -184,7 +181,6 @@ public struct ClientCore: Core {
 
   // MARK: - Members
 
-  /// The endpoint in use.
   var endpoint: Int { endpointCounter % configuration.endpointCount }
 
   /// Switches to the next member after a failure, unless that has already happened since the
@@ -197,7 +193,6 @@ public struct ClientCore: Core {
 
   // MARK: - Time
 
-  /// Schedules the next attempt of the stream's call or watch after `delay`.
   mutating func scheduleRetry(_ stream: Stream, _ delay: Duration) {
     retryCount += 1
     scheduledRetries.insert(ScheduledRetry(until: now + delay, order: retryCount, stream: stream))

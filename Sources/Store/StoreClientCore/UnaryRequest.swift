@@ -126,8 +126,7 @@ public struct UnaryRequest: Hashable, Sendable {
     UnaryRequest(.hashKV, request, .repeatable)
   }
 
-  /// The request is repeatable, because the store recognizes an import request that it has already
-  /// applied.
+  /// Repeatable, because the store recognizes an import request that it has already applied.
   public static func applyImport(_ request: ImportRequest) -> UnaryRequest {
     UnaryRequest(.importApply, request, .repeatable)
   }
@@ -144,7 +143,6 @@ public struct UnaryRequest: Hashable, Sendable {
 }
 
 extension TxnRequest {
-  /// Whether neither branch can write.
   var isReadOnly: Bool {
     (success + failure).allSatisfy { operation in
       switch operation.request {

@@ -6,7 +6,6 @@ import EtcdAPI
 struct WatchCursor: Hashable, Sendable {
   enum Step: Hashable, Sendable {
     case deliver(WatchBatch)
-    /// The member created the watch.
     case created(revision: Int64)
     /// This member cannot serve the watch now, so try another one.
     case reconnect

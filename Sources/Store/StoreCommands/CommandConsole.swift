@@ -15,12 +15,10 @@ public typealias BucketReader =
 
 /// The I/O and environment that a store client command can use. The executable provides it.
 public struct CommandConsole: Sendable {
-  /// The loop on which the command runs.
   public var loop: EventLoop
   /// Prompts for a password and reads it.
   public var readPassword: @Sendable (String) throws(CommandFailure) -> String
   public var readBucket: BucketReader
-  /// The process's environment.
   public var environment: [String: String]
   public var isRoot: Bool
   /// Whether standard output is a terminal.
@@ -29,7 +27,6 @@ public struct CommandConsole: Sendable {
   public var writeError: @Sendable (Bytes) -> Void
   /// Reads standard input line by line, without the line breaks.
   public var lines: @Sendable () -> AsyncStream<String>
-  /// Reads all of standard input.
   public var readAll: @Sendable () -> Bytes
   /// Reads a file. Returns nil if it does not exist, and throws if it cannot be read.
   public var readFile: @Sendable (String) throws(CommandFailure) -> Bytes?

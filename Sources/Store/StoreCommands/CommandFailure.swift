@@ -19,7 +19,6 @@ public struct CommandFailure: Error, Hashable, Sendable {
   public private(set) var exitStatus: Int32
   /// The message in etcdctl's wording, without the `Error: ` prefix.
   public let message: String
-  /// The suggested fix.
   public let hint: String?
 
   public init(_ code: Code, _ message: String, hint: String? = nil) {
@@ -34,7 +33,6 @@ public struct CommandFailure: Error, Hashable, Sendable {
     self.exitStatus = exitStatus
   }
 
-  /// The lines for standard error.
   public var text: String {
     "Error: \(message)\n" + (hint.map { "\($0)\n" } ?? "")
   }

@@ -25,7 +25,6 @@ extension GoText {
     return nil
   }
 
-  /// Consumes the escape sequence after a backslash.
   private static func consumeEscape(from text: inout Substring) -> [UInt8]? {
     guard let letter = text.popFirst() else { return nil }
     switch letter {

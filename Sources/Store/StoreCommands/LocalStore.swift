@@ -23,7 +23,6 @@ public struct LocalStore: Hashable, Sendable {
   private static let pollInterval = Duration.milliseconds(20)
   private static let startupTimeMax = Duration.seconds(1)
 
-  /// The parts of a host that the search reads.
   public struct Host: Sendable {
     public let clientFilePath: String
     /// Whether the user chose the state directory. Port 2379 is then not tried.
@@ -95,7 +94,6 @@ public struct LocalStore: Hashable, Sendable {
 }
 
 extension LocalStore.Host {
-  /// The host as the current process sees it.
   public static var process: Self {
     var environment: [String: String] = [:]
     for name in ["KEELSON_DIR", "HOME"] { environment[name] = Machine.environmentValue(name) }
@@ -121,7 +119,6 @@ extension LocalStore.Host {
     self.isListening = isListening
   }
 
-  /// Returns nil if there is no `client.json`.
   func clientFile() throws(CommandFailure) -> ClientFile? {
     guard let document = try readFile(clientFilePath) else { return nil }
     return try ClientFile(parsing: document, path: clientFilePath)

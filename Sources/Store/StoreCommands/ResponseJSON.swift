@@ -50,7 +50,6 @@ struct GoObject {
   var value: JSONValue { .object(object) }
 }
 
-/// Returns the object that `build` creates.
 private func goObject(_ build: (inout GoObject) -> Void) -> JSONValue {
   var object = GoObject()
   build(&object)

@@ -123,8 +123,7 @@ struct ResponsePrinter: Sendable {
     return document.map { Bytes($0.text(.indented).escapingUpperControls) } ?? formatted(value)
   }
 
-  /// Quotes bytes that are not UTF-8, or that contain a control character other than a tab or a
-  /// line feed.
+  /// Quotes bytes that are not UTF-8 or contain control characters other than tab and LF.
   private static func quotingControls(_ bytes: Bytes) -> Bytes {
     let isText = bytes.utf8?.unicodeScalars.allSatisfy {
       $0 == "\n" || $0 == "\t" || ($0.value >= 0x20 && !(0x7F...0x9F).contains($0.value))

@@ -7,7 +7,6 @@ public struct StoreCommand: Sendable {
   /// The words of the command name, such as `["lease", "grant"]`.
   public let path: [String]
   public let aliases: [String]
-  /// A one-line description.
   public let summary: String
   let operands: String
   /// Whether the arguments after `--` are a program to run instead of further operands.
@@ -121,7 +120,6 @@ public struct StoreCommand: Sendable {
     }
   }
 
-  /// Splits the arguments at the first `--`.
   private static func split(_ arguments: [String]) -> (own: [String], program: [String]) {
     guard let index = arguments.firstIndex(of: "--") else { return (arguments, []) }
     return (Array(arguments[..<index]), Array(arguments[(index + 1)...]))
@@ -155,12 +153,10 @@ struct CommandSession: Sendable {
     self.configuration = configuration
   }
 
-  /// Returns a client for all endpoints.
   func client() throws(CommandFailure) -> StoreClient {
     try client(configuration)
   }
 
-  /// Returns a client for a single endpoint.
   func client(of endpoint: String) throws(CommandFailure) -> StoreClient {
     var single = configuration
     single.endpoints = [endpoint]

@@ -42,7 +42,6 @@ struct TransactionScript: Hashable, Sendable {
 }
 
 extension String {
-  /// The string without leading and trailing white space.
   fileprivate var trimmingSpace: String {
     let front = drop(while: \.isWhitespace)
     guard let last = front.lastIndex(where: { !$0.isWhitespace }) else { return "" }

@@ -5,9 +5,7 @@ import StoreClient
 /// The parsed arguments of `watch`.
 struct WatchArguments: Hashable, Sendable {
   var request: WatchCreateRequest
-  /// The program to run for every event.
   var program: [String]
-  /// Whether progress notifications are printed.
   var showsProgress: Bool
 
   static func declare(_ flags: inout FlagSet) {

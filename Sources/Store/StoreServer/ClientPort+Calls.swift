@@ -77,7 +77,6 @@ extension ClientPort {
     return (try? RangeRequest(decoding: message).serializable) ?? false
   }
 
-  /// Handles the end of a call's request messages.
   func halfClose(_ origin: RequestOrigin) {
     do throws(EtcdStatus) {
       if let event = try calls.halfClosed(origin) { owner?.handle(event) }
@@ -104,7 +103,6 @@ extension ClientPort {
     _ = removeGatewayCall(origin)
   }
 
-  /// Ends a call with a status that does not come from the core.
   func reject(_ origin: RequestOrigin, _ status: EtcdStatus) {
     close(origin, code: status.code)
     sendStatus(status, to: origin)

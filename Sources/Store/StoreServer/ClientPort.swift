@@ -25,7 +25,6 @@ final class ClientPort: HTTPServerDelegate {
   var calls = CallTable()
   /// The entries of `calls` that came through the JSON gateway.
   var gatewayCalls = IntegerMap<RequestOrigin, GatewayCall>()
-  /// A cache of the identities of client certificates.
   var identities: [CertificateIdentity: ClientIdentity] = [:]
   /// The identity of the latest call. The next one usually comes on the same connection.
   var lastCaller: (connection: UInt64, identity: ClientIdentity)?
@@ -106,7 +105,6 @@ final class ClientPort: HTTPServerDelegate {
     for origin in calls.openStreams { reject(origin, .stopped) }
   }
 
-  /// Whether every connection is closed.
   var isDrained: Bool { server?.connectionCount == 0 && metricsServer?.connectionCount == 0 }
 
   func close() {

@@ -27,7 +27,6 @@ public enum HealthRequest: Equatable, Sendable {
     case serializable, linearizable
   }
 
-  /// Returns nil if `path` is not a health endpoint.
   public init?(path: String, query: String) {
     let parameters = Self.parameters(query)
     let excluded = parameters.filter { $0.name == "exclude" }.map(\.value)

@@ -146,7 +146,6 @@ final class StoreMetrics: Sendable {
     ).set(1)
   }
 
-  /// Renders the metrics page with the core's current statistics.
   func render(_ current: MemberStats) -> String {
     stats.set(current)
     alarms.set(current.alarms.map { (NodeID($0.memberID).description, $0.alarm.name) }, registry)

@@ -20,9 +20,7 @@ public enum AutoCompactionPolicy: Equatable, Sendable {
 /// A revision's age counts from the first sample that contains it. It is therefore never
 /// overestimated, even if this member lags or has just received a snapshot.
 struct AutoCompaction {
-  /// The member's state at a tick.
   struct Status {
-    /// The latest applied revision.
     var revision: Int64
     /// The revision of the last compaction, or 0.
     var compactRevision: Int64
@@ -41,7 +39,6 @@ struct AutoCompaction {
   /// The samples, oldest first. The first is the newest one older than the retention, if there is
   /// one.
   private var samples = Deque<(at: Instant, revision: Int64)>()
-  /// The earliest time of the next compaction.
   private var nextAttempt: Instant
   /// The last proposed compaction, until it is known to be applied.
   private var proposed: (at: Instant, revision: Int64)?

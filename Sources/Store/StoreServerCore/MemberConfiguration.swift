@@ -7,7 +7,6 @@ public import Raft
 /// The configuration of a member. Everything except `limits` and the URLs must stay the same across
 /// restarts.
 public struct MemberConfiguration: Sendable {
-  /// A member of the cluster's initial configuration.
   public struct InitialMember: Equatable, Sendable {
     public let id: NodeID
     public let name: String
@@ -88,7 +87,6 @@ public struct MemberConfiguration: Sendable {
     self.wal = wal
   }
 
-  /// The member list at startup.
   var initialMemberList: MemberList {
     memberList ?? MemberList(members: initialMembers.map(\.entry))
   }

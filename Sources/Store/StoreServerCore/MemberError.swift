@@ -11,7 +11,6 @@ public enum MemberError: Error, Equatable {
   /// The directory has data but no identity file. The member's votes may be lost, so it must not
   /// use its old ID: remove it from the cluster, empty the directory and add it again.
   case identityLost(remains: FilePath)
-  /// A file in the directory is corrupt.
   case corrupt(file: FilePath, offset: UInt64)
   /// A file of the checkpoint does not exist.
   case missing(file: FilePath)

@@ -67,7 +67,6 @@ public enum MemberReport: Equatable, Sendable {
   /// A stall has started, or has ended if it is nil.
   case stallChanged(Stall?)
   case authChanged(AuthAudit)
-  /// The measured round-trip time to a peer.
   case roundTrip(to: NodeID, Duration)
   /// A peer sent a frame that this version cannot decode.
   case malformedFrame(from: NodeID, PeerFrameError)
@@ -81,7 +80,6 @@ public enum StopReason: Equatable, Sendable {
   /// A write or sync failed. It is no longer known what is durable (fsyncgate), so the log is
   /// unusable.
   case disk(DiskError)
-  /// This member was removed from the cluster.
   case removed
   /// The cluster knows this member, but its log is empty, so its data directory was lost. It must
   /// be removed from the cluster and added again.

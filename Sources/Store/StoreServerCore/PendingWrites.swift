@@ -46,7 +46,6 @@ struct PendingWrites {
     first = firstNumber
   }
 
-  /// The number that the next write gets.
   var nextNumber: UInt64 { first + UInt64(slots.count) }
 
   mutating func add(_ client: Client, deadline: Instant) -> UInt64 {
@@ -66,7 +65,6 @@ struct PendingWrites {
     return slots[position] != nil
   }
 
-  /// Records that a command was proposed or forwarded in `term`.
   mutating func setSent(_ command: KVCommand, in term: Term) {
     guard let position = position(command.request) else { return }
     slots[position]?.sent = Sent(term: term, command: command)

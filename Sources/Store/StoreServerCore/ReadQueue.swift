@@ -55,8 +55,7 @@ struct ReadQueue {
 
   /// The maximum number of concurrent rounds. Further reads wait for the next one.
   private static let roundsMax = 4
-  /// The maximum capacity that is reserved for the next round, based on the size of the previous
-  /// one.
+  /// The maximum capacity reserved for the next round, based on the previous one's size.
   private static let reservedCapacityMax = 256
 
   private(set) var count = 0
@@ -158,7 +157,6 @@ struct ReadQueue {
     serving.reverse()
   }
 
-  /// Removes and returns the reads whose deadline has passed.
   mutating func removeExpired(at instant: Instant) -> [WaitingRead] {
     var expired: [WaitingRead] = []
     func isExpired(_ read: WaitingRead) -> Bool { read.deadline <= instant }

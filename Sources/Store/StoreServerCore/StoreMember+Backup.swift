@@ -3,8 +3,8 @@ import EtcdAPI
 import KVStore
 import Protobuf
 
-/// A backup that a client is reading: etcd's `MaintenanceResult.Snapshot`. The server appends the
-/// final SHA-256.
+/// A backup that a client is reading: etcd's `Maintenance.Snapshot`. The server appends the final
+/// SHA-256.
 struct OpenBackup {
   let origin: RequestOrigin
   var writer: IncrementalBackup

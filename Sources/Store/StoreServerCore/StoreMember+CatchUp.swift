@@ -29,7 +29,6 @@ struct CatchUp {
   var isReadPending = false
   /// The number of consecutive ticks without a leader.
   var ticksWithoutLeader = 0
-  /// Ticks since the member started.
   var ticks = 0
   var reads: [WaitingRead] = []
   var watches: [HeldWatch] = []
@@ -45,7 +44,6 @@ struct CatchUp {
     self.previousAppliedIndex = previousAppliedIndex
   }
 
-  /// The number of waiting requests.
   var count: Int { reads.count + watches.count }
 
   /// Records a commit index that a leader confirmed after this process started. Only the first is

@@ -16,8 +16,7 @@ struct ProposalQueue {
   /// The time of the last requested wake-up.
   var wakeTime: Instant?
 
-  /// The maximum capacity that is reserved for the next batch, based on the size of the previous
-  /// one.
+  /// The maximum capacity reserved for the next batch, based on the previous one's size.
   private static let reservedCapacityMax = 256
 
   var isEmpty: Bool { commands.isEmpty }
@@ -273,7 +272,6 @@ extension StoreMember {
     reply.items.append(.end(read.origin, .timedOut))
   }
 
-  /// Ends a client's call, or its stream, with a status.
   mutating func endCall(_ client: PendingWrites.Client, _ status: EtcdStatus) {
     switch client {
     case .unary(let origin), .memberChange(let origin, _), .authenticate(let origin, _):

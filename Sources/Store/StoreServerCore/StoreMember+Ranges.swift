@@ -204,7 +204,6 @@ extension StoreMember {
 
   // MARK: - Interruptions
 
-  /// Drops the range of a client that has disconnected.
   mutating func abandonRange(of origin: RequestOrigin) {
     _ = removeResponse(for: origin)
     for lane in ranges.lanes.indices {

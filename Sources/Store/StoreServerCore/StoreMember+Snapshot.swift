@@ -107,7 +107,6 @@ extension StoreMember {
     fetchNextChunks()
   }
 
-  /// Requests the next chunks of the current file.
   private mutating func fetchNextChunks() {
     guard var receiving = snapshots.receiving, !receiving.isInstalling,
       snapshots.writing.count < SnapshotTransfer.writingMax

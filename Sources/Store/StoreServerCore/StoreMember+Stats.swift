@@ -11,10 +11,8 @@ extension StoreMember {
   /// The revision up to which this member's history is compacted; 0 before the first compaction.
   public var compactRevision: Int64 { keySpace.compactRevision }
 
-  /// The number of commands that this process has applied.
   public var appliedCommandCount: UInt64 { counters.proposalsApplied }
 
-  /// The number of range requests that this process has served.
   public var servedRangeCount: UInt64 { counters.rangesServed }
 
   public var hasLeader: Bool { raft.leader != nil }
@@ -25,7 +23,6 @@ extension StoreMember {
     return voters.count { $0 == configuration.id || isConnected($0) } > voters.count / 2
   }
 
-  /// The current state for health checks and metrics.
   public var stats: MemberStats {
     MemberStats(
       role: raft.role, term: raft.term, leader: raft.leader,

@@ -234,7 +234,6 @@ public struct StoreMember: ~Copyable, Core {
 
   // MARK: - Raft
 
-  /// Passes an event to Raft and performs the resulting effects.
   mutating func stepRaft(_ event: RaftEvent) {
     var raftEffects: [RaftEffect] = []
     raft.step(event, into: &raftEffects)

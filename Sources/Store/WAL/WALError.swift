@@ -7,7 +7,6 @@ public enum WALError: Error, Equatable {
   case missing(directory: FilePath)
   /// The data at `offset` was durable but can no longer be read. Nothing was changed on disk.
   case corrupt(file: FilePath, offset: UInt64, Damage)
-  /// The file has a format version that this release does not support.
   case unknownVersion(file: FilePath, version: UInt32)
   /// An earlier write or sync failed, so it is no longer known what is durable.
   case poisoned
@@ -15,7 +14,6 @@ public enum WALError: Error, Equatable {
 
   /// The kind of damage that `corrupt` reports.
   public enum Damage: Hashable, Sendable {
-    /// The file does not exist.
     case missingSegment
     /// The segment's first sector is corrupt.
     case segmentHeader

@@ -5,7 +5,6 @@ import Raft
 struct WALReader {
   let directory: FilePath
   let durableFloor: WALPosition
-  /// The names of the files in the log directory.
   private var files: [String] = []
   private(set) var salt: UInt64 = 0
   private(set) var segments: [WriteAheadLog.Segment] = []
@@ -298,7 +297,6 @@ struct WALReplay {
   private(set) var hardState = HardState()
   /// The last entry, or the entry that precedes the log if it is empty.
   private(set) var last = EntryID.zero
-  /// The entries after the checkpoint.
   private var entries: [Entry] = []
   /// The term of the log's entry at the checkpoint's index, if it has one.
   private var termAtCheckpoint: Term?
@@ -349,7 +347,6 @@ struct WALReplay {
   /// snapshot and writing the reset record.
   var needsReset: Bool { termAtCheckpoint != checkpoint.term || last.index < checkpoint.index }
 
-  /// Returns the entries that follow the checkpoint.
   mutating func finish() -> [Entry] {
     needsReset ? [] : entries
   }

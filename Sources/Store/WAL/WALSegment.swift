@@ -18,7 +18,6 @@ enum WALSegment {
   static let version: UInt32 = 1
   static let magic: Bytes = "KEELWAL\n"
 
-  /// Rounds a length in bytes up to a multiple of the sector size.
   static func roundedToSectors(_ bytes: Int) -> Int {
     (bytes + sectorBytes - 1) / sectorBytes * sectorBytes
   }

@@ -364,7 +364,6 @@ public struct WriteAheadLog: Sendable {
     }
   }
 
-  /// The number of segment files in the log.
   public var segmentCount: Int { segments.count }
 
   /// Returns the operations that recycle or remove the segments whose entries are all at or before

@@ -14,7 +14,6 @@ struct CustomKind: SchemaParts {
   /// Additional fields of the version, such as `additionalPrinterColumns`.
   var extraFields: JSONValue = [:]
 
-  /// The CustomResourceDefinition.
   var definition: JSONValue {
     let plural = ObjectAddress(group, kind, name: "").plural
     let names: JSONValue = [

@@ -9,8 +9,8 @@ enum RBAC {
     ["apiGroups": [group], "resources": resources, "verbs": verbs]
   }
 
-  /// Returns the role and binding that grant `rules` to the named add-on's process, in one
-  /// namespace or cluster-wide.
+  /// Returns a role and a binding that grant `rules` to the add-on's process, in one namespace or
+  /// cluster-wide.
   static func grant(of addOn: String, in namespace: String? = nil, _ rules: JSONValue)
     -> [JSONValue]
   {

@@ -8,10 +8,8 @@ enum Tool {
     var description: String { "failed with exit code \(code)" }
   }
 
-  /// Runs a program whose output goes to the build's log.
   static func run(_ command: [String]) throws { try run(command, output: 1) }
 
-  /// Runs a program and returns its output.
   static func output(of command: [String]) throws -> String {
     let file = try Files.open("/tmp/output", [.write, .create, .truncate], mode: 0o600)
     try run(command, output: file.rawValue)
@@ -19,7 +17,6 @@ enum Tool {
     return String(try Files.read("/tmp/output").text.trimmed)
   }
 
-  /// Runs a fixed shell script with these arguments.
   static func shell(_ script: String, _ arguments: [String]) throws {
     try run(["sh", "-euo", "pipefail", "-c", script, "sh"] + arguments)
   }

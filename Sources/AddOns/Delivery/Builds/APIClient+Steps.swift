@@ -39,8 +39,6 @@ extension APIClient {
     return nil
   }
 
-  /// Reports each line of a log. A failure is only reported, because the step continues without its
-  /// log.
   private func streamLog(_ path: String, to report: (String) -> Void) async {
     do {
       for try await line in lines(of: path) { report(line) }

@@ -13,7 +13,6 @@ final class RegistryGarbageCollector {
   /// On success, a summary of what was removed.
   typealias Outcome = Result<String, any Error>
 
-  /// The running writer process.
   weak var writer: ServerProcess?
   private let storage: RegistryStorage
   private let retention: Retention

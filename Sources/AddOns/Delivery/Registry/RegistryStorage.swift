@@ -81,7 +81,6 @@ struct RegistryStorage {
     return try revisions() + directories.flatMap(entries)
   }
 
-  /// Lists the directories of all repositories' tags.
   func tags() throws -> [String] {
     try repositories().flatMap { try children(of: $0 + "/_manifests/tags") }
   }

@@ -47,7 +47,6 @@ final class ServerProcess {
     try process.signal(.continue)
   }
 
-  /// Reads all available data from the log pipe.
   func readLog() throws(Errno) {
     do throws(Errno) {
       while case let bytes = try log.read(64 << 10), !bytes.isEmpty { handleLog(bytes) }

@@ -7,7 +7,6 @@ public struct BuildSpec: Hashable, Sendable {
   public var tag = "latest"
   /// The Dockerfile's path, absolute or relative to the build context.
   public var dockerfile = "Dockerfile"
-  /// The values of the Dockerfile's `ARG`s.
   public var arguments: [String: String] = [:]
   /// The Dockerfile stage to build. The default is the last stage.
   public var target: String?

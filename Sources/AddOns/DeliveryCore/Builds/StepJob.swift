@@ -15,7 +15,6 @@ public struct StepJob: Sendable {
   public var pullSecrets: [String] = []
   /// The claim for the volume `layers`. Without one, nothing is cached.
   public var cacheClaim: String?
-  /// Additional labels for the Job and its pod.
   public var labels: JSONValue = [:]
 
   /// A volume that a container can request. It is mounted at `/NAME`.
@@ -43,7 +42,6 @@ public struct StepJob: Sendable {
     self.containers = containers
   }
 
-  /// Returns the fields of the Job.
   public func fields(with toolbox: Toolbox) -> JSONValue {
     let metadata: JSONValue = ["labels": labels.merging([Toolbox.label: .string(step)])]
     let drains: JSONValue = ["action": "Ignore", "onPodConditions": [["type": "DisruptionTarget"]]]

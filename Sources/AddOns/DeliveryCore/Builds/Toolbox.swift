@@ -8,7 +8,6 @@ import Objects
 /// The add-on `pipelines` publishes it in a ConfigMap that every user may read.
 public struct Toolbox: Hashable, Sendable {
   let image: String
-  /// The nodes that have the image.
   let nodes: [String]
   /// The URL of a mirror from which builds pull Docker Hub images.
   let mirror: String?

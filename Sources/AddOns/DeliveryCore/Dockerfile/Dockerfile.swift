@@ -5,7 +5,6 @@ public struct Dockerfile: Sendable {
   /// Each stage starts with its `FROM` instruction.
   private(set) var stages: [[Instruction]] = []
 
-  /// An error in one instruction.
   public struct Failure: Error, Equatable, CustomStringConvertible {
     public let description: String
 

@@ -16,7 +16,6 @@ struct PipelineView {
     cache.object(of: collection, named: name, in: pipeline.namespace)
   }
 
-  /// Returns nil while there is no such Job.
   func run(ofJob name: String, in namespace: String? = nil) -> StepRun? {
     cache.object(of: .jobs, named: name, in: namespace ?? pipeline.namespace).map {
       StepRun(job: $0, pods: cache.objects(of: .pods, in: $0.namespace))

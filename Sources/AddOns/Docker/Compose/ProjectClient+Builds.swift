@@ -14,7 +14,6 @@ extension ProjectClient {
   public struct BuildOptions: Sendable {
     public var arguments: [String: String] = [:]
     public var ignoresCache = false
-    /// The variables that secrets are read from.
     let environment: [String: String]
 
     public init(environment: [String: String]) { self.environment = environment }

@@ -62,8 +62,8 @@ extension ProjectClient {
     }
   }
 
-  /// Lists objects, and returns an empty list on 403, because a user may have permissions in only
-  /// one namespace.
+  /// Lists objects. Returns an empty list on 403, because a user may have access to only one
+  /// namespace.
   func listIfPermitted(_ path: String) async throws(APIFailure) -> [JSONValue] {
     do {
       return try await client.list(path)

@@ -11,7 +11,6 @@ extension JSONValue {
 
   static func time(_ time: WallTime?) -> JSONValue { .text(time?.marathonText) }
 
-  /// Returns the elements of the named member, or an empty array if it is not an array.
   func list(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
 
   /// Returns the object with these members replaced. A null removes a member.

@@ -20,7 +20,6 @@ public struct Marathon: Controller {
   private var view: MarathonView
   private var lastReport: MarathonReport?
 
-  /// `defaultImage` fetches artifacts, and runs an app that names no image.
   public init(defaultImage: String) { view = MarathonView(defaultImage: defaultImage) }
 
   public mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)

@@ -16,7 +16,6 @@ final class QueryPort: HTTPServerDelegate {
   /// The handlers that return the `data` of a response, by path. They run on the event loop, and
   /// throw for an invalid parameter.
   var handlers: [String: (Parameters) throws -> JSONValue] = [:]
-  /// Verifies the tokens of clients; nil if none are required.
   var tokens: TokenReviewer?
   var nodeAddresses: Set<IPAddress> = []
   private(set) var addresses: [SocketAddress] = []

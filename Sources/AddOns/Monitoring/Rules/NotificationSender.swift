@@ -171,7 +171,6 @@ final class NotificationSender {
         retryAfter: RetryPolicy.retryAfter(response.fields, now: Machine.wallTime())))
   }
 
-  /// Completes the message with a failure if the settings are invalid.
   private static func tls(of target: NotificationTarget, for message: Message) -> TargetTLS? {
     do {
       return try TargetTLS(target.tls)

@@ -2,14 +2,12 @@ import Base
 import JSON
 import PromQL
 
-/// Accessors for rules and routes, in which a missing field reads as empty.
 extension JSONField {
   /// The value as a string. In YAML, `expr: 1` and `page: true` are not strings, but are meant as
   /// such.
   var text: String { value.string ?? (isPresent ? value.text() : "") }
   var labels: Labels { Labels(names.map { ($0, self[$0].text) }) }
 
-  /// Reads a duration such as `1h30m`.
   func milliseconds(atLeast least: Int64 = 0) throws(JSONFieldError) -> Int64? {
     guard !text.isEmpty else { return nil }
     guard let duration = Milliseconds.ofDuration(text) else {

@@ -8,7 +8,6 @@ struct ParsedObjects<Value> {
   /// The values, sorted by their objects' namespaces and names.
   var values: [Value] { entries.valuesByKey.map(\.value) }
 
-  /// Replaces the objects with the current collection.
   mutating func update(
     _ objects: [JSONValue], by parse: (JSONValue, inout [JSONFieldError]) -> Value
   )

@@ -40,7 +40,6 @@ public struct SavedAlerts: Sendable {
     return Bytes(file.text())
   }
 
-  /// Returns a group's initial state after a restart.
   func state(of group: RuleGroup, now: Int64) -> GroupState {
     var state = GroupState()
     for rule in group.rules {

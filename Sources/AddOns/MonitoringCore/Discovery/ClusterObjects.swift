@@ -32,7 +32,6 @@ public struct ClusterObjects: Sendable {
 
   subscript(collection: Collection) -> [ClusterObject] { objects(at: collection.rawValue) ?? [] }
 
-  /// Returns nil if the collection has not been listed yet.
   func objects(at path: String) -> [ClusterObject]? { collections[path]?.map(ClusterObject.init) }
 }
 
@@ -73,7 +72,6 @@ extension JSONValue {
     return value.string ?? value.int64.map { String($0) } ?? ""
   }
 
-  /// Returns the array at this path, or else an empty array.
   func list(_ path: String...) -> [JSONValue] { value(at: path).array ?? [] }
 
   /// An object's members as strings.

@@ -7,7 +7,6 @@ public struct TargetDiscovery: Sendable {
   public private(set) var problems: [DiscoveryProblem] = []
   /// The paths of the collections to watch. Some select a single Secret or ConfigMap.
   public private(set) var watchedPaths = Set(ClusterObjects.Collection.allCases.map(\.rawValue))
-  /// The IP addresses of the nodes.
   public let nodeAddresses: Set<IPAddress>
 
   /// The number of targets that the objects of each namespace define.

@@ -49,13 +49,11 @@ public enum QueryAPI {
     path == "/federate" ? "text/plain; version=0.0.4; charset=utf-8" : "application/json"
   }
 
-  /// Wraps data in the API's response envelope.
   public static func success(_ data: JSONValue) -> Response {
     let envelope: JSONValue = ["status": "success", "data": data]
     return (200, Bytes(envelope.text()))
   }
 
-  /// Returns the response for a request with invalid parameters.
   public static func badRequest(_ message: String) -> Response {
     failure(400, type: "bad_data", message)
   }

@@ -2,7 +2,6 @@ import Base
 import JSON
 import PromQL
 
-/// Handles the requests that list series, label names and label values.
 extension QueryAPIRequest {
   func series() throws -> JSONValue {
     guard !selectors.isEmpty else { throw BadRequest("no match[] parameter provided") }

@@ -2,7 +2,6 @@ import Base
 import JSON
 import PromQL
 
-/// Handles the requests that contain a query.
 extension QueryAPIRequest {
   private static let stepsMax: Int64 = 11_000
   /// The maximum number of samples in a response, which is about 150 MB of JSON.

@@ -10,7 +10,6 @@ public struct StatusEndpoints: Sendable {
   private let bytesMax: Int
   private let externalURL: String
 
-  /// The number of entries in a ranking.
   private static let rankingLength = 10
 
   public init(

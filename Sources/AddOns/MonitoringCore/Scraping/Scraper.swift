@@ -13,7 +13,6 @@ public struct Scraper: Sendable {
   private var cache = SeriesCache()
   private var reportSeries: [SeriesHandle]
 
-  /// The outcome of one scrape.
   public struct Report: Sendable {
     public let time: Int64
     public let seconds: Double

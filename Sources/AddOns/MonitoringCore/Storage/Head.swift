@@ -53,7 +53,6 @@ struct Head {
 
   subscript(row: Int) -> Row { pages[row / Self.rowsPerPage][row % Self.rowsPerPage] }
 
-  /// Returns the codec for the row's next value.
   func codec(of row: Int) -> ValueCodec { self[row].openChunk.codec }
 
   /// Adds a series that the head does not have, and returns its row.

@@ -17,7 +17,6 @@ public struct SeriesStore: Core {
   /// The sealed heads and the blocks, each ordered by number.
   private var sealed: [SealedHead]
   private var blocks: [SeriesBlock]
-  /// The files to remove.
   private var garbage: [FilePath]
   private var running: DiskWork?
   private var isEncoding = false

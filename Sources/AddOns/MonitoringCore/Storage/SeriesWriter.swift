@@ -30,7 +30,6 @@ public struct SeriesWriter: Sendable {
   /// The number of samples stored since the process started.
   public private(set) var sampleCount = 0
 
-  /// The result of appending a sample.
   public enum Outcome: Sendable {
     case stored
     /// The series already has a sample at this time or later.

@@ -12,7 +12,6 @@ public struct StorageRecovery {
   private(set) var garbage: [FilePath] = []
   private(set) var nextNumber = 1
 
-  /// Creates the state of an empty directory.
   public init() {}
 
   /// Reads the logs, and the names of the blocks. Throws on a disk error, or if a log has a later

@@ -1,7 +1,6 @@
 /// The samples of several series, ordered by step. A column holds the values of one step, in the
 /// order of their series.
 struct Columns {
-  /// All columns, concatenated.
   private var values: [Double]
   /// For each index into a column, the index of the series that the value came from.
   private(set) var owners: [Int]

@@ -1,4 +1,3 @@
-/// Evaluates binary operators. Series are paired once by their labels, and then step by step.
 extension Evaluator {
   func combine(_ operation: BinaryOperation, at steps: EvaluationSteps) throws -> [TimeSeries] {
     let left = try series(of: operation.left, at: steps)

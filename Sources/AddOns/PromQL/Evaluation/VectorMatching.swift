@@ -48,7 +48,6 @@ struct VectorMatching {
     return try Array(results.joined()).merged()
   }
 
-  /// Lists the indices of the series by the labels that they are matched on.
   private func indicesByKey(in vector: [TimeSeries]) -> [Labels: [Int]] {
     Dictionary(grouping: vector.indices) { modifiers.matching.key(of: vector[$0].labels) }
   }

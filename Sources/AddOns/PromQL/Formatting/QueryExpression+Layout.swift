@@ -1,6 +1,5 @@
 import Base
 
-/// Formats an expression tree as an equivalent query.
 extension QueryExpression {
   var layout: Layout {
     switch self {

@@ -1,4 +1,3 @@
-/// Evaluates calls of functions.
 extension Evaluator {
   func call(_ function: Function, _ arguments: [QueryExpression], at steps: EvaluationSteps) throws
     -> [TimeSeries]

@@ -1,7 +1,6 @@
 public import JSON
 
 extension JSONValue {
-  /// Creates an object with one member for each label.
   public init(labels: Labels) {
     let members = labels.pairs.map { JSONObject.Member(name: $0.name, value: .string($0.value)) }
     self = .object(JSONObject(distinct: members))

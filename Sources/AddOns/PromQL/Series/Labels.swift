@@ -5,10 +5,8 @@ public struct Labels: Hashable, Comparable, Sendable {
   /// The labels, sorted by name. Names are unique, and no value is empty.
   public private(set) var pairs: [Pair] = []
 
-  /// The label that contains the metric name.
   public static let metricName = "__name__"
 
-  /// One label.
   public struct Pair: Hashable, Sendable {
     public var name: String
     public var value: String

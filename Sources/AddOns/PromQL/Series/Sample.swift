@@ -12,6 +12,5 @@ public struct Sample: Sendable {
     self.value = value
   }
 
-  /// Whether the sample is a stale marker.
   public var isStale: Bool { value.bitPattern == Self.staleMarker.bitPattern }
 }

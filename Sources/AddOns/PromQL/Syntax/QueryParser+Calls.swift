@@ -1,6 +1,5 @@
 import Base
 
-/// Reads calls of functions and aggregations.
 extension QueryParser {
   mutating func call(_ name: QueryToken) throws(ParseError) -> Node {
     let quoted = GoText.quoted(name.text)

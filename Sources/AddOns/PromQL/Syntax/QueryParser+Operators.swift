@@ -1,6 +1,5 @@
 import Base
 
-/// Reads binary operators with their modifiers.
 extension QueryParser {
   mutating func binaryOperation(_ kind: BinaryOperation.Kind, left: Node) throws(ParseError) -> Node
   {

@@ -1,6 +1,5 @@
 /// Reads Go's string literals, which queries and the templates of alerts share.
 public enum QuotedString {
-  /// The reason why a string literal is invalid.
   public enum Failure: Error, CustomStringConvertible {
     case unterminated(isRaw: Bool)
     case unknownEscape(UInt8)

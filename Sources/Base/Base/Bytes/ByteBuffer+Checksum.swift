@@ -10,7 +10,6 @@ extension ByteBuffer {
     return crc.value
   }
 
-  /// Writes zero bytes.
   public mutating func write(zeros count: Int) {
     reserve(count)
     storage.append(contentsOf: repeatElement(0, count: count))

@@ -36,7 +36,6 @@ extension ByteBuffer {
 }
 
 extension ByteBuffer {
-  /// Appends a range of another buffer.
   @inlinable
   public mutating func write(_ range: Range<Int>, of other: borrowing ByteBuffer) {
     precondition(range.lowerBound >= 0 && range.upperBound <= other.count, "range out of bounds")

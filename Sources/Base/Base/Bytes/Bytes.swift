@@ -80,7 +80,6 @@ public struct Bytes: Sendable {
     start == 0 && count == storage.count ? storage : Array(storage[start..<start + count])
   }
 
-  /// The bytes as a string, or nil if they are not valid UTF-8.
   public var utf8: String? {
     String(utf8: storage[start..<start + count])
   }

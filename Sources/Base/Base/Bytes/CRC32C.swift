@@ -54,7 +54,6 @@ public struct CRC32C: Sendable {
     state = crc
   }
 
-  /// Returns the checksum of `bytes`.
   public static func checksum(_ bytes: Bytes) -> UInt32 {
     var crc = CRC32C()
     crc.update(bytes)

@@ -16,7 +16,6 @@ public struct FlagSet: Sendable {
     case repeated
   }
 
-  /// One flag, as it was declared.
   public struct Flag: Sendable {
     public let name: String
     public let letter: Character?
@@ -94,7 +93,6 @@ public struct FlagSet: Sendable {
     return values
   }
 
-  /// The text that `--help` prints.
   public var usage: String {
     var text = "Usage: \(command) [flags]"
     if !operands.isEmpty { text += " \(operands)" }

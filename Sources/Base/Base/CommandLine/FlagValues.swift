@@ -47,7 +47,6 @@ public struct FlagValues: Sendable {
   /// Returns whether the flag was set on the command line or in the environment.
   public func isGiven(_ name: String) -> Bool { sources[name] != nil }
 
-  /// Returns the source of the flag's value, or nil if it is the default.
   public func source(of name: String) -> FlagSource? { sources[name] }
 
   /// Returns the flag's value, or an empty string if it has neither a value nor a default.

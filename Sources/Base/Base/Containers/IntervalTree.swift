@@ -19,7 +19,6 @@ public struct IntervalTree<Payload: Equatable> {
   private var free: [Int] = []
   private var root = -1
   private var random = PRNG(seed: 0x1A7E)
-  /// The total number of payloads.
   public private(set) var count = 0
 
   public init() {}

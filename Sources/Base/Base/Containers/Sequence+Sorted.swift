@@ -16,7 +16,6 @@ extension Sequence {
 }
 
 extension Sequence where Element: Comparable {
-  /// Returns the elements in ascending order.
   @inlinable public func sorted() -> [Element] { sorted(by: <) }
 }
 

@@ -37,7 +37,6 @@ public enum IPAddress: Hashable, Comparable, Sendable, LosslessStringConvertible
   public var ipv4: IPv4Address? { if case .v4(let address) = self { address } else { nil } }
   public var ipv6: IPv6Address? { if case .v6(let address) = self { address } else { nil } }
 
-  /// The address as a number.
   public var bits: UInt128 {
     switch self {
     case .v4(let address): UInt128(address.bits)

@@ -5,10 +5,8 @@ public enum IPFamily: String, CaseIterable, Comparable, Sendable, CustomStringCo
 
   public var description: String { rawValue }
 
-  /// The length of an address in bits.
   public var addressBits: UInt8 { self == .v4 ? 32 : 128 }
 
-  /// The length of an address in bytes.
   public var addressBytes: Int { Int(addressBits / 8) }
 
   public static func < (left: Self, right: Self) -> Bool { left == .v4 && right == .v6 }

@@ -12,12 +12,10 @@ public struct IPRange: Hashable, Comparable, Sendable, LosslessStringConvertible
     self.prefixLength = prefixLength
   }
 
-  /// Creates the range that contains only one address.
   public init(only address: IPAddress) {
     self.init(address, prefixLength: address.family.addressBits)
   }
 
-  /// Creates the range that contains every address of a family.
   public init(all family: IPFamily) {
     self.init(IPAddress(family, bits: 0), prefixLength: 0)
   }

@@ -11,7 +11,6 @@ public final class Guarded<Value: Sendable>: Sendable {
     mutex = Mutex(value)
   }
 
-  /// Runs `body` with exclusive access to the value.
   public func with<Result: Sendable, Failure: Error>(
     _ body: (inout Value) throws(Failure) -> Result
   ) throws(Failure) -> Result {

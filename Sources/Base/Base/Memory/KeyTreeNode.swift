@@ -38,7 +38,6 @@
   // Safety: in the following accessors, offsets are within the header, and array positions are
   // below `capacity`, which every caller ensures by splitting full nodes first.
 
-  /// The number of entries in a leaf, or of children in an inner node.
   var count: Int {
     get { unsafe Int(raw.load(as: Int32.self)) }
     nonmutating set { unsafe raw.storeBytes(of: Int32(newValue), as: Int32.self) }
@@ -143,7 +142,6 @@
     return position
   }
 
-  /// Returns the position of the child whose subtree covers `key`.
   func childPosition(_ key: UnsafeRawBufferPointer) -> Int {
     let bound = unsafe lowerBound(key)
     return bound.found ? bound.position : bound.position - 1

@@ -4,7 +4,6 @@
 /// so that a full block can also be backed by a mapped file.
 @safe public final class SegmentMemory {
   @usableFromInline let base: UnsafeMutableRawPointer
-  /// The capacity in bytes.
   public let capacity: Int
   /// The number of bytes written.
   @inlinable public var count: Int { written }
@@ -129,7 +128,6 @@
       unsafe: UnsafeRawBufferPointer(start: base + range.lowerBound, count: range.count))
   }
 
-  /// A copy of the bytes in `range`.
   public func bytes(_ range: Range<Int>) -> Bytes {
     precondition(range.lowerBound >= 0 && range.upperBound <= written, "read past the end")
     // Safety: checked above; the array copies.
@@ -158,7 +156,6 @@
   }
 }
 
-/// Returns the length of the common prefix of two buffers.
 @inlinable
 func commonPrefixLength(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer) -> Int {
   let shared = min(left.count, right.count)

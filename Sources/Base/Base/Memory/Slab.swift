@@ -9,7 +9,6 @@
   static let classBytesMax = 4096
   private static let chunkBytes = 1 << 18
 
-  /// Addresses of the chunks.
   private var chunks: [UInt] = []
   /// The start of the unused part of the newest chunk.
   private var next: UInt = 0

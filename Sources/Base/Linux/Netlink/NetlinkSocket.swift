@@ -54,7 +54,6 @@ public struct NetlinkSocket: ~Copyable {
     return try Self.decoding { try decode(message) }
   }
 
-  /// Sends a request that has a single reply, and returns the reply.
   public mutating func reply(to request: NetlinkMessage) throws(Errno) -> NetlinkMessage {
     var reply: NetlinkMessage?
     try exchange([request]) { reply = $0 }

@@ -8,7 +8,6 @@ public struct IPVSService: Equatable, Sendable {
   /// The time for which a client stays assigned to its destination, or nil without persistence.
   public var persistenceSeconds: UInt32?
 
-  /// The address and protocol that identify a service in the kernel.
   public struct Key: Hashable, Comparable, Sendable {
     public var endpoint: IPEndpoint
     public var transport: IPProtocol
@@ -61,7 +60,6 @@ public struct IPVSService: Equatable, Sendable {
     static let clientMask: UInt16 = 9
   }
 
-  /// The number of the attribute that holds a service.
   static let attribute: UInt16 = 1
 
   public init(_ key: Key, scheduler: String, flags: Flags = [], persistenceSeconds: UInt32? = nil) {

@@ -91,7 +91,6 @@ public struct NetworkLink: Equatable, Sendable {
     add("vxlan", named: name, hardwareAddress: hardwareAddress, mtu: mtu, settings: settings.fields)
   }
 
-  /// Returns a request that attaches a device to a bridge.
   public static func join(index: UInt32, bridge: UInt32) -> NetlinkMessage {
     NetlinkMessage(
       type: Request.newLink, header: header(index: index), [.init(Field.bridge, number: bridge)])

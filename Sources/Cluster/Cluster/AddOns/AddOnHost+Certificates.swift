@@ -6,7 +6,6 @@ import JSON
 import Linux
 
 extension AddOnHost {
-  /// Returns the certificates that the bundle needs.
   func leafCertificates(of bundle: AddOnBundle) -> [LeafCertificateSpec] {
     var leafCertificates: [LeafCertificateSpec] = []
     if let process = bundle.process {

@@ -48,7 +48,6 @@ public struct AddOnHost {
     }
   }
 
-  /// Returns nil if the add-on is not enabled on this host.
   func installation() throws -> AddOnInstallation? {
     guard Files.exists(installationFile) else { return nil }
     return try AddOnInstallation(decoding: try Files.read(installationFile), file: installationFile)

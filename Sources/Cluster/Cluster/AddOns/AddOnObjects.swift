@@ -20,7 +20,6 @@ struct AddOnObjects {
   private var recordAddress: ObjectAddress { AddOnRecord.address(of: addOn) }
   var timeLeft: Duration { max(.seconds(1), deadline - Machine.now()) }
 
-  /// Returns nil if the cluster has no record of the add-on.
   func record() async throws -> AddOnRecord? {
     try await api.get(recordAddress.path).map { try AddOnRecord(addOn, configMap: $0) }
   }

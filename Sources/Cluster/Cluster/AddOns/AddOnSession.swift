@@ -34,7 +34,6 @@ public struct AddOnSession {
     self.loop = loop
   }
 
-  /// Returns a session for another add-on, with the same deadline.
   func session(for other: AddOn) throws -> AddOnSession {
     let host = AddOnHost(addOn: other, plan: plan, directory: directory)
     return try AddOnSession(host, timeout: objects.timeLeft, loop: loop)

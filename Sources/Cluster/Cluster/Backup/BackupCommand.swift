@@ -77,7 +77,6 @@ private func backupPath(_ operand: String?, isEncrypted: Bool) throws -> String 
 }
 
 extension BackupArchive {
-  /// Describes the archive to the user.
   var summary: String {
     func size(_ prefix: String) -> String {
       formatMebibytes(

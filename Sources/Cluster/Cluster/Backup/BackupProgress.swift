@@ -10,7 +10,6 @@ struct BackupProgress {
   private var bytes: UInt64 = 0
   private var printed = Machine.now()
 
-  /// Prints nothing if `steps` is nil.
   init(_ step: String, steps: StepPrinter?, totalBytes: UInt64? = nil) {
     (self.step, self.steps, self.totalBytes) = (step, steps, totalBytes)
   }

@@ -62,7 +62,6 @@ final class BackupWriter {
     try flush()
   }
 
-  /// Appends to the current entry.
   func write(_ bytes: Bytes) throws {
     encoder.write(bytes)
     progress.add(bytes.count)

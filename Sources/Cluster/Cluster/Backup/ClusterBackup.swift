@@ -13,7 +13,6 @@ struct ClusterBackup {
   let directory: ClusterDirectory
   let loop: EventLoop
   var passphrase: BackupPassphrase?
-  /// Whether an existing file is replaced.
   var overwrites = false
   /// Prints the progress, if set.
   var steps: StepPrinter?

@@ -41,7 +41,6 @@ struct CertificateOptions {
 
 /// The JSON encoding for `cluster.json`, with durations in seconds.
 extension CertificateValidity {
-  /// Fails if the JSON is malformed or the periods are invalid.
   init?(_ json: JSONValue) {
     guard let leaf = json["leafSeconds"]?.int64, let authority = json["authoritySeconds"]?.int64
     else { return nil }

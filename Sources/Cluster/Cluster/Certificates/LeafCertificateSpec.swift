@@ -45,7 +45,6 @@ struct LeafCertificateSpec {
       addresses: addresses, now: now, validity: validity)
   }
 
-  /// Returns the leaf certificates that the plan's host needs.
   static func all(of plan: ClusterPlan, in directory: ClusterDirectory, withAddOns: Bool = true)
     -> [LeafCertificateSpec]
   {

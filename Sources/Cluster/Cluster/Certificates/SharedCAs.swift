@@ -35,7 +35,6 @@ struct SharedCAs: Hashable, Sendable {
     sealedKeys = key.seal(Bytes(JSONValue.object(keys).text()), context: Self.context)
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue?) {
     guard let generation = json?["generation"]?.int64, let trusted = json?["trusted"]?.object,
       let sealedKeys = json?["sealedKeys"]?.string.flatMap(Base64.decode)
@@ -53,7 +52,6 @@ struct SharedCAs: Hashable, Sendable {
     ]
   }
 
-  /// Returns the host's saved copy, or nil if it has none.
   static func load(in directory: ClusterDirectory) throws -> SharedCAs? {
     guard Files.exists(directory.sharedCAsFile) else { return nil }
     let stored = try Files.read(directory.sharedCAsFile)
@@ -136,7 +134,6 @@ extension SymmetricKey {
     return key
   }
 
-  /// Reads the cluster key, and throws if it is missing.
   static func ofControlPlaneHost(in directory: ClusterDirectory) throws -> SymmetricKey {
     guard let key = try ofCluster(in: directory) else {
       throw CommandError(

@@ -26,13 +26,11 @@ public enum TrustDomain: String, CaseIterable, Sendable {
 }
 
 extension ClusterPlan {
-  /// The trust domains that have a CA in this cluster.
   var domains: [TrustDomain] { TrustDomain.allCases.filter { ($0 == .common) == hasSingleCA } }
 
   /// Returns the trust domain whose CA is used for the given one.
   func domain(for kind: TrustDomain) -> TrustDomain { hasSingleCA ? .common : kind }
 
-  /// Returns the path of the CA bundle that a trust domain trusts.
   public func caBundlePath(_ kind: TrustDomain, in directory: ClusterDirectory) -> String {
     directory.certificate(domain(for: kind).caName)
   }

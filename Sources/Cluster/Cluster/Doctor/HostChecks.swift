@@ -7,7 +7,6 @@ import NodeAgentCore
 
 /// The checks of `keelson doctor` that need no running cluster.
 struct HostChecks {
-  /// Nil if the directory contains no cluster.
   let plan: ClusterPlan?
   let directory: ClusterDirectory
 

@@ -7,7 +7,6 @@ import NodeAgentCore
 import NodeNetworkCore
 
 extension ClusterTraffic {
-  /// Describes the traffic that the cluster needs on this host now.
   init(_ plan: ClusterPlan, directory: ClusterDirectory) throws {
     self.init()
     let addOnPorts = try AddOnHost.enabled(plan, in: directory).compactMap {

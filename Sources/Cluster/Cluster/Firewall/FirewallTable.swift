@@ -49,7 +49,6 @@ enum FirewallTable: Hashable {
     }
   }
 
-  /// Applies the script of a `FirewallUpdate`.
   func apply(_ script: String) throws {
     if self == .firewalldPolicies { return try FirewalldClient().apply(script) }
     let arguments = self == .firewalld ? ["-f", "-"] : ["--noflush", "--wait", "10"]

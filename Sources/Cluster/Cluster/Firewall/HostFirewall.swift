@@ -51,7 +51,6 @@ struct HostFirewall {
     }
   }
 
-  /// Removes the rules from all tables.
   func remove(steps: StepPrinter?) throws {
     guard Files.exists(marker) else { return }
     let updates = try FirewallTable.detect().map { try change($0.table) { [] } }

@@ -52,7 +52,6 @@ struct Fleet {
       program: digest(program), files: files.mapValues(digest), unit: digest(RemoteHost.unit))
   }
 
-  /// Reconciles all hosts. With `isDryRun`, only prints the changes.
   mutating func run(isDryRun: Bool) throws {
     var observations: [String: FleetPlan.HostState] = [:]
     for host in hosts {

@@ -21,7 +21,6 @@ struct FleetReboot {
     )
   }
 
-  /// Reboots the named hosts, or all of them if there are no names.
   func run(_ names: [String]) async throws {
     if let unknown = names.first(where: { name in !hosts.contains { $0.name == name } }) {
       throw BadFlag("the inventory file has no host \"\(unknown)\"")

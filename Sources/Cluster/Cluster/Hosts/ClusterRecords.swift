@@ -36,7 +36,6 @@ struct ClusterRecords: Sendable {
     for entry in response.kvs { update(entry.key, to: entry.value) }
   }
 
-  /// Applies one batch of watch events.
   mutating func apply(_ events: [EtcdAPI.Event]) {
     let before = hostList
     for event in events {

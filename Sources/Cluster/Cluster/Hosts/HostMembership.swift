@@ -46,7 +46,6 @@ struct HostMembership: Hashable, Sendable {
   /// Whether this host is listed as a server, so that other hosts use it.
   var isAnnounced: Bool { servers.contains(host) }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue) {
     guard let host = Host(json["host"]), let servers = HostList(json["servers"]),
       let network = json["hostNetwork"]?.string.flatMap({ IPv4Range($0) })
@@ -136,7 +135,6 @@ extension ClusterPlan {
 }
 
 extension ClusterPlan.Member {
-  /// Describes the store member of a host in a multi-host cluster.
   init(of host: Host, hasNodePort: Bool = true) {
     self.init(name: host.name + "-store", clientPort: 2379, peerPort: 2380)
     nodePort = hasNodePort ? 2381 : nil

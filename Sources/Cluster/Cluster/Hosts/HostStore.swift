@@ -196,7 +196,6 @@ struct HostStore {
     }
   }
 
-  /// Deletes a grant. Returns false if the token does not exist.
   func removeGrant(id: String) async throws -> Bool {
     try await client.deleteRange(DeleteRangeRequest(key: Bytes(Self.tokensPrefix + id))).deleted > 0
   }

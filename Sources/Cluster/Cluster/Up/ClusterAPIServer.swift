@@ -13,7 +13,6 @@ struct ClusterAPIServer: Hashable, Sendable {
   var name: String { "apiserver-\(number)" }
   var url: String { "https://127.0.0.1:\(port)" }
 
-  /// Returns the preferred port of API server `number`.
   static func defaultPort(_ number: Int) -> UInt16 { UInt16(6443 + number - 1) }
 
   init(number: Int, port: UInt16) {
@@ -21,7 +20,6 @@ struct ClusterAPIServer: Hashable, Sendable {
     self.port = port
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue) {
     guard let number = json["number"]?.int64, (1...Int64(Self.countMax)).contains(number),
       let port = json["port"]?.int64.flatMap({ UInt16(exactly: $0) })

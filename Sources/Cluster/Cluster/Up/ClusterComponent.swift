@@ -39,7 +39,6 @@ struct ClusterComponent: Hashable, Sendable {
     self.metricsPort = metricsPort
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue) {
     guard let role = json["role"]?.string.flatMap(Role.init(rawValue:)),
       let number = json["number"]?.int64, (1...Int64(Self.replicaCount)).contains(number),

@@ -11,7 +11,6 @@ extension ClusterPlan {
     membership?.host.address ?? activeNetwork(in: directory)?.hostAddress
   }
 
-  /// The members' URLs for clients.
   var endpoints: [String] { members.map(\.clientURL) + otherEndpoints }
 
   /// The client URLs of the members on other hosts.

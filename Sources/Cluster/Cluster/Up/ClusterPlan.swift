@@ -85,7 +85,6 @@ public struct ClusterPlan: Hashable, Sendable {
       self.peerPort = peerPort
     }
 
-    /// Decodes the format of `json`. Fails if the value is malformed.
     init?(_ json: JSONValue) {
       func port(_ name: String) -> UInt16? { json[name]?.int64.flatMap { UInt16(exactly: $0) } }
       guard let name = json["name"]?.string, let client = port("clientPort"),
@@ -130,7 +129,6 @@ public struct ClusterPlan: Hashable, Sendable {
   static func memberName(_ index: Int) -> String { "s\(index + 1)" }
   static func nodeName(_ index: Int) -> String { "n\(index + 1)" }
 
-  /// The ports on which the cluster's processes listen.
   var ports: Set<UInt16> { Set(listeners.map(\.port)) }
 
   /// The same ports, each with the name of its process.
@@ -163,7 +161,6 @@ public struct ClusterPlan: Hashable, Sendable {
     network.isOn = false
   }
 
-  /// Restores the processes in `inactive`.
   mutating func activateAll() {
     guard let inactive else { return }
     (nodes, apiServers) = (inactive.nodes, inactive.apiServers)

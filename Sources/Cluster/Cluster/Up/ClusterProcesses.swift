@@ -25,13 +25,11 @@ struct ClusterProcesses {
     }
   }
 
-  /// Returns the supervisor, or nil if it is not running.
   func supervisor() throws(Errno) -> ProcessStatus? {
     guard try isSupervised() else { return nil }
     return try status(ProcessIdentity.read(directory.superviseLock))
   }
 
-  /// Returns the named process, or nil if it is not running.
   func process(_ name: String) throws(Errno) -> ProcessStatus? {
     try status(ProcessIdentity.read(directory.pidFile(of: name)))
   }
@@ -47,7 +45,6 @@ struct ClusterProcesses {
     try status(ProcessIdentity.read(directory.predecessor(of: name)))
   }
 
-  /// The supervisors of all pods of a node.
   func podSupervisors(of node: String) throws -> [ProcessStatus] {
     var supervisors: [ProcessStatus] = []
     for pod in try NodeDirectory(directory.node(node)).pods() {

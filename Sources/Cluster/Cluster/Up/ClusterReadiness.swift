@@ -21,7 +21,6 @@ struct ClusterReadiness {
 
   private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
 
-  /// Waits until the named process, of any kind, is ready.
   func awaitProcess(_ name: String) async throws {
     if let member = plan.members.first(where: { $0.name == name }) {
       try await awaitMember(member)

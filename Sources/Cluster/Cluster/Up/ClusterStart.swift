@@ -19,19 +19,15 @@ struct ClusterStart {
   let loop: EventLoop
   let options: ClusterOptions
   let steps: StepPrinter
-  /// Whether the start waits until every process is ready.
   var waits = true
   /// Whether this host's member continues as the only member.
   var forcesNewCluster = false
   /// The value of `--discard-log-from` for this host's members.
   var discardedLogPosition: String?
-  /// Whether components that are already running are restarted.
   var restarts = false
   /// Whether a service manager runs this start, with the host's complete environment.
   var isServiceStart = false
-  /// Whether this start is part of `keelson join`.
   var isJoining = false
-  /// Whether this start is part of `keelson restore`.
   var isRestoring = false
   /// The new address or roles of a host in a multi-host cluster.
   var change = HostChangeOptions()
@@ -456,7 +452,6 @@ struct ClusterStart {
     }
   }
 
-  /// Creates the namespaces that every cluster has.
   private func createSystemNamespaces(_ plan: ClusterPlan) async throws {
     let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
     let application = ManifestApplier(access: ObjectAccess(client: client))

@@ -192,12 +192,10 @@ struct ClusterStatus {
         ? names.joined(separator: ", ") : "\(names.count) reconcilers")
   }
 
-  /// The member that reports being the leader.
   var leader: Member? { members.first { $0.probe.health.isLeader } }
 
   // MARK: - Nodes
 
-  /// Returns the kubelet port from the node agent's report.
   private static func port(_ entries: [KeyValue], _ keys: NodeKeys) -> Int64? {
     let report = object(entries.first { $0.key == keys.actualNode })
     return report["status"]?["daemonEndpoints"]?["kubeletEndpoint"]?["Port"]?.int64

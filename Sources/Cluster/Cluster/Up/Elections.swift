@@ -33,7 +33,6 @@ struct Elections {
     return elections
   }
 
-  /// The reconcilers that have at least one candidate.
   var reconcilers: Set<String> { Set(candidates.map(\.reconciler)) }
 
   /// The hosts that have a candidate, in a multi-host cluster.

@@ -16,7 +16,6 @@ struct NodeSettings: Hashable, Sendable {
 
   init() {}
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue) {
     guard let runtime = json["runtime"]?.string.flatMap(RuntimeClass.init(rawValue:)),
       let range = json["clusterCIDR"]?.string.flatMap({ IPv4Range($0) }),

@@ -4,7 +4,6 @@ import Daemons
 import Linux
 
 extension ProcessSample {
-  /// Reads the state of a process from /proc.
   init(of process: ProcessStatus) throws(Errno) {
     let lines = try Files.read("/proc/\(process.pid)/status").text.split(byte: "\n")
     func hasProbe(in field: String) -> Bool {
@@ -26,7 +25,6 @@ extension ProcessSample {
 }
 
 extension ProcessStatus {
-  /// Returns the current `state` of each thread of the process.
   func threadStates() throws(Errno) -> [Character] {
     try Files.list("/proc/\(pid)/task").compactMap { thread in
       // The thread may have exited since it was listed.

@@ -29,7 +29,6 @@ struct ReadinessProbe: Sendable {
 
   private static var timeout: Duration { ClusterStatus.timeout }
 
-  /// Creates a probe for plain HTTP.
   init(loop: EventLoop) {
     http = HTTPClient(loop: loop, settings: ChannelSettings())
     self.loop = loop

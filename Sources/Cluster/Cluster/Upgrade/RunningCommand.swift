@@ -41,7 +41,6 @@ struct RunningCommand {
     return try Files.read(program) == Files.read(path)
   }
 
-  /// Whether a row lists the same servers.
   func hasSameServers(of row: ProcessTable.Row) -> Bool {
     Self.split(arguments).servers == Self.split(row.command.dropFirst()).servers
   }

@@ -38,7 +38,6 @@ public struct BackupEncoder {
     entry = (path, 0)
   }
 
-  /// Appends to the current entry.
   public mutating func write(_ bytes: Bytes) {
     precondition(entry != nil, "write follows begin")
     var rest = bytes

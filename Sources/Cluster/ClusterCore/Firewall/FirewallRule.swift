@@ -38,7 +38,6 @@ public struct FirewallRule: Hashable, Sendable {
   /// A description of the accepted traffic for users. It is nil for replies.
   public var purpose: String?
 
-  /// Destination ports.
   struct Ports: Hashable, Sendable {
     let transport: IPProtocol
     let numbers: [UInt16]
@@ -54,7 +53,6 @@ public struct FirewallRule: Hashable, Sendable {
     case translated(from: IPRange?)
   }
 
-  /// The rule's arguments for iptables.
   var iptablesText: String {
     var arguments: [String] = []
     if let source { arguments.append("-s \(source)") }

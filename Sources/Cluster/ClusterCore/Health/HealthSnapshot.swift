@@ -59,7 +59,6 @@ public struct HealthSnapshot: Sendable {
     self.hosts = hosts
   }
 
-  /// The API virtual IP.
   public struct APIAddress: Sendable {
     public let address: String
     public let responds: Bool

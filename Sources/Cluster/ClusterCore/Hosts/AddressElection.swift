@@ -22,7 +22,6 @@ public struct AddressElection: Sendable {
     }
   }
 
-  /// The time between two ticks.
   public static let interval = Duration.milliseconds(200)
   /// The time without claims before a takeover. It tolerates three consecutive lost claims.
   private static let claimTimeout = Duration.milliseconds(900)

@@ -57,7 +57,6 @@ public struct Host: Hashable, Sendable {
     return isUnicast ? nil : "other hosts cannot reach the address \(address)"
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let name = json?["name"]?.string,
       let address = json?["address"]?.string.flatMap({ IPv4Address($0) }),

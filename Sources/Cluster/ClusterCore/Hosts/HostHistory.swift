@@ -80,7 +80,6 @@ public struct HostHistory: Hashable, Sendable {
     return HostList(hosts)
   }
 
-  /// Returns true if a host of that name was seen and has not been removed.
   public func hasHost(named name: String) -> Bool { seen.values.contains { $0.name == name } }
 
   public func registration(of host: Host, in hostList: HostList) -> Registration {

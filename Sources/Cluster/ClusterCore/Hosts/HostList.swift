@@ -19,7 +19,6 @@ public struct HostList: Hashable, Sendable {
     self.hosts = hosts.sorted { $0.name < $1.name }
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let values = json?.array else { return nil }
     self.init(values.compactMap { Host($0) })

@@ -13,7 +13,6 @@ public struct HostRecords: Hashable, Sendable {
   /// Older releases write no tombstones.
   public private(set) var removed: Set<String> = []
 
-  /// One change to the store.
   public enum Write: Hashable, Sendable {
     case putHost(Host)
     case deleteHost(name: String)

@@ -16,7 +16,6 @@ public struct HostRevocation: Hashable, Sendable {
     (name, roles, self.time) = (host.name, host.roles, time)
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let name = json?["name"]?.string, let time = json?["timeMilliseconds"]?.int64, time >= 0,
       let roles = json?["roles"]?.string.flatMap({ HostRoles($0) })

@@ -84,7 +84,6 @@ public struct JoinGrant: Hashable, Sendable {
       + "run 'keelson token create --roles \(requestedRoles)' on a control plane host"
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let digest = json?["digest"]?.string, let expiry = json?["endMilliseconds"]?.int64,
       let roles = json?["roles"]?.string.flatMap({ HostRoles($0) })

@@ -2,7 +2,6 @@ import Base
 
 /// The checks and steps of `keelson reset` and `keelson hosts remove`.
 public enum HostRemovalPlan {
-  /// One change to the store.
   public enum StoreStep: Hashable, Sendable {
     case removeMember
     /// Commits `HostRecords.writes(removing:_:keepsNode:)`.

@@ -3,7 +3,6 @@ public struct MemberPlan: Hashable, Sendable {
   /// The name and the peer URL that the host's member has, or will have.
   public let name: String
   public let peerURL: String
-  /// The store's member list.
   public let members: [Entry]
 
   public struct Entry: Hashable, Sendable {

@@ -49,7 +49,6 @@ public func exit(afterOutputError error: Errno, brokenPipeCode code: Int32) -> N
   Machine.exit(max(code, 1))
 }
 
-/// Prints a message to standard error.
 public func printError(_ message: String) {
   // If the write fails, the exit code still reports the failure.
   try? StandardStream.error.write(escaped(message + "\n"))

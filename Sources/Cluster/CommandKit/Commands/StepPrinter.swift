@@ -7,7 +7,6 @@ public struct StepPrinter {
 
   public init() {}
 
-  /// The time since the command started.
   public var elapsed: Duration { Machine.now() - startTime }
 
   public func done(_ step: String, _ detail: String) {
@@ -15,7 +14,6 @@ public struct StepPrinter {
     printOutput("\(formatSeconds(elapsed, width: 7)) s  \(step)\(padding)\(detail)")
   }
 
-  /// Prints a heading between steps.
   public func heading(_ text: String) {
     printOutput("\n\(text)")
   }

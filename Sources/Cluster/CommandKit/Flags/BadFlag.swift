@@ -18,7 +18,6 @@ extension FlagValues {
     repeated(name).flatMap { $0.split(byte: ",").map(String.init) }
   }
 
-  /// Reads `--runtime`; nil if it is not given.
   public func runtime() throws(BadFlag) -> RuntimeClass? {
     guard isGiven("runtime") else { return nil }
     guard let runtime = RuntimeClass(rawValue: text("runtime")) else {

@@ -11,7 +11,6 @@ extension FlagSet {
   }
 }
 
-/// Returns `--dir`, or its default.
 public func clusterPath(_ values: FlagValues) -> String {
   let path = values.text("dir")
   return path.isEmpty ? ClusterDirectory.defaultPath : path

@@ -38,6 +38,5 @@ extension FlagValues {
 }
 
 extension Sequence where Element: CustomStringConvertible {
-  /// The items as a comma-separated flag value.
   public var commaList: String { map(\.description).joined(separator: ",") }
 }

@@ -6,7 +6,6 @@ public import Registry
 /// Access to CustomResourceDefinitions. They can be megabytes long, so a command reads them only
 /// for a kind that is not built in.
 extension ObjectAccess {
-  /// Returns a view of every CustomResourceDefinition.
   func definitions() async throws -> ClusterView {
     ClusterView(try await list(.customResourceDefinition, in: nil).objects)
   }

@@ -173,7 +173,6 @@ public struct AccessFlags {
     return Int(values.integer(flag))
   }
 
-  /// Returns nil if the flag names no file.
   private func file(_ flag: String) throws(BadFlag) -> Bytes? {
     let path = values.text(flag)
     guard !path.isEmpty else { return nil }

@@ -17,7 +17,6 @@ extension DashboardServer {
     "kubelet-certificate-authority", "proxy-client-cert-file",
   ]
 
-  /// Creates the dashboard from the flags of `keelson apiserver`.
   init(_ values: FlagValues, store: StoreClient, loop: EventLoop) throws {
     let path = values.text("cluster-dir")
     let directory = path.isEmpty ? nil : try ClusterDirectory(path)

@@ -266,7 +266,6 @@ public struct AgentFlags {
 }
 
 extension FlagValues {
-  /// Reads `--policy`.
   public func enforcesPolicies() throws(BadFlag) -> Bool { try isOn("policy") }
 
   /// Reads a flag whose value is `on` or `off`.

@@ -19,7 +19,6 @@ extension AgentFlags {
       help: "number of log files to keep for a container, including the current file; 2 to 1000")
   }
 
-  /// Returns nil if the flag is not set.
   public func podLogsDirectory() throws(BadFlag) -> String? {
     guard values.isGiven("pod-logs-dir") else { return nil }
     let path = values.text("pod-logs-dir")

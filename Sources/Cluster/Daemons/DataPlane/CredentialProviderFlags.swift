@@ -15,7 +15,6 @@ extension AgentFlags {
       help: "absolute path of the directory that contains the credential provider executables")
   }
 
-  /// Loads the kubelet credential providers. Returns nil if none are configured.
   public func credentialProviders() throws -> CredentialProviders? {
     let paths = [Self.providerConfig, Self.providerDirectory].map { values.text($0) }
     if paths.allSatisfy(\.isEmpty) { return nil }

@@ -16,7 +16,6 @@ extension FlagSet {
 }
 
 extension FlagValues {
-  /// Reads the flags of `declareTLSFlags`.
   public func tlsPolicy() throws(BadFlag) -> TLSPolicy {
     var policy = TLSPolicy()
     switch text("tls-min-version") {

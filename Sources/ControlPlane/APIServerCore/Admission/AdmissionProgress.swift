@@ -14,7 +14,6 @@ struct AdmissionProgress: Sendable {
   let now: WallTime
   let seed: UInt64
   var responses = WebhookResponses()
-  /// The webhook calls that are in flight.
   var inFlight: [PendingCall] = []
   /// The in-flight call to a CRD's conversion webhook.
   var converting: (call: ConversionCall, conversion: Conversion)?
@@ -137,7 +136,6 @@ extension Exchange {
 }
 
 extension Rejection {
-  /// Whether the write is waiting for a webhook rather than rejected.
   var isWaitingForWebhook: Bool {
     switch self {
     case .awaitsWebhooks, .awaitsConversion: true
@@ -157,7 +155,6 @@ extension UserInfo {
 }
 
 extension APIStatus.Details {
-  /// Reads the meta/v1 StatusDetails of a denial.
   init(_ json: JSONObject) {
     self.init(
       name: json["name"]?.string ?? "", group: json["group"]?.string ?? "",

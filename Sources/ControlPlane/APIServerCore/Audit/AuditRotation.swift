@@ -14,7 +14,6 @@ public struct AuditRotation: Equatable, Sendable {
 
   public init() {}
 
-  /// Returns the backup name for the file `name` when it is rotated at `time`.
   public static func backup(of name: String, at time: WallTime) -> String {
     let (stem, suffix) = split(name)
     let stamp = CivilTime(time).description.dropLast().map { $0 == ":" ? "-" : $0 }

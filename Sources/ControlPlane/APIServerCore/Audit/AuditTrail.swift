@@ -26,7 +26,6 @@ struct AuditTrail: Sendable {
 
   private struct Record: Sendable {
     var event: AuditEvent
-    /// Whether the policy has been evaluated.
     var isPolicyEvaluated = false
     /// The chunks of a streamed response so far, if the event includes the response.
     var parts: ByteBuffer?
@@ -105,7 +104,6 @@ struct AuditTrail: Sendable {
     if !isUnauthorized { log(record.event, .responseComplete, at: time) }
   }
 
-  /// Records the start of a streamed response.
   mutating func recordResponseStart(_ id: RequestID, _ head: APIResponse, at time: WallTime) {
     guard var record = records[id] else { return }
     record.event.response = head

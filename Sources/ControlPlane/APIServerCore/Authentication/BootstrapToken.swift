@@ -22,7 +22,6 @@ struct BootstrapToken: Sendable {
     secret = Bytes(Array(parts[1]))
   }
 
-  /// Returns the token's user, or nil if the token is not valid.
   func user(in view: ClusterView, now: WallTime) -> UserInfo? {
     let key = ObjectKey(.secret, namespace: "kube-system", name: "bootstrap-token-\(id)")
     guard let object = view[key], !object.meta.isBeingDeleted else { return nil }

@@ -22,7 +22,6 @@ struct IssuerKeys: Sendable {
   private(set) var keys: [Bytes] = []
   /// The start time of the last finished fetch, whether or not it succeeded.
   private(set) var lastFetchStart: Instant?
-  /// The reason why the last fetch failed.
   private(set) var failure: String?
   private var failureCount = 0
   /// The delay that the issuer has requested in its last response.

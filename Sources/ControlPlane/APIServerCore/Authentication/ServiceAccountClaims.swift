@@ -74,7 +74,6 @@ struct ServiceAccountClaims: Equatable, Sendable {
     self.account = account
   }
 
-  /// The claims as the JSON payload of a token.
   var bytes: Bytes {
     var privateClaims: [JSONObject.Member] = [.init(name: "namespace", value: .string(namespace))]
     if let node { privateClaims.append(.init(name: "node", value: node.json)) }
@@ -96,7 +95,6 @@ struct ServiceAccountClaims: Equatable, Sendable {
 }
 
 extension ServiceAccountClaims.Reference {
-  /// Fails if the reference is missing or has no name.
   init?(_ json: JSONValue?) {
     guard let name = json?["name"]?.string, !name.isEmpty else { return nil }
     self.init(name: name, uid: json?["uid"]?.string ?? "")

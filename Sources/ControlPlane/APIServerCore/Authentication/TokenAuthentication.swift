@@ -142,7 +142,6 @@ enum TokenAuthentication {
 }
 
 extension UserInfo {
-  /// The user and the groups of a service account.
   init(serviceAccount name: String, in namespace: String, uid: String = "") {
     self.init(
       name: Self.serviceAccountName(namespace, name), uid: uid,

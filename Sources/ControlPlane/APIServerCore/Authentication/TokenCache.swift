@@ -37,7 +37,6 @@ struct TokenCache: Sendable {
     order.append((token, until))
   }
 
-  /// Removes the expired entries.
   mutating func removeExpired(_ now: Instant) {
     guard !order.isEmpty else { return }
     while let first = order.first, first.until <= now { removeFirst() }

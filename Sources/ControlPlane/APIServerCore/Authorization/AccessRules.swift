@@ -6,7 +6,6 @@ import Registry
 /// The cluster's RBAC roles and bindings, indexed by subject and updated as the view changes. A
 /// decision reads only the bindings of the user.
 struct AccessRules: Sendable {
-  /// The rules of each Role and ClusterRole.
   private var rules: [ObjectKey: [PolicyRule]] = [:]
   private var clusterGrants: [Subject: [Grant]] = [:]
   /// The grants of RoleBindings, by namespace.
@@ -135,7 +134,6 @@ struct AccessRules: Sendable {
     return held
   }
 
-  /// Returns nil if the role does not exist.
   func rules(of role: ObjectKey) -> [PolicyRule]? { rules[role] }
 
   /// Calls `body` for each of the user's grants until it returns false.
@@ -170,7 +168,6 @@ extension UserInfo {
   /// cluster.
   var isMaster: Bool { groups.contains("system:masters") }
 
-  /// Returns the user name of a service account.
   static func serviceAccountName(_ namespace: String, _ name: String) -> String {
     "system:serviceaccount:\(namespace):\(name)"
   }

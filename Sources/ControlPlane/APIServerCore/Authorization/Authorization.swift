@@ -36,7 +36,6 @@ enum Authorization {
     }
   }
 
-  /// Returns the attributes of a request for authorization.
   static func attributes(of info: RequestInfo) -> AccessAttributes {
     guard let requested = info.resource else {
       return AccessAttributes(verb: info.verb.rawValue, .path(info.target.path))

@@ -12,7 +12,6 @@ struct NodeRestriction {
   private let node: String
   private let view: ClusterView
 
-  /// Fails for a user that is not a node.
   init?(_ user: UserInfo?, _ serving: ServerContext) {
     guard let node = user?.node, user?.isMaster == false else { return nil }
     self.node = node

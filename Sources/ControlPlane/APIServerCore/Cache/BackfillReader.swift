@@ -27,7 +27,6 @@ struct BackfillReader: Sendable {
     quotas = view.objects(.resourceQuota).filter { $0.modRevision == end }
   }
 
-  /// Whether all changes have been loaded.
   var isFinished: Bool { informer.revision >= end }
 
   /// Returns nil if there are no revisions between `revision` and `end`.

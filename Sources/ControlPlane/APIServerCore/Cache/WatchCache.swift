@@ -147,7 +147,6 @@ struct WatchCache: Sendable {
     return Update(changes: changes, isRelist: true)
   }
 
-  /// Indexes the next slice of objects for a label that is being indexed.
   mutating func fillLabelIndex() { labels.fillSlice(from: view) }
 
   /// Records that a request is waiting for this revision, which the store has reached.

@@ -85,7 +85,6 @@ extension Exchange {
     if found !== requested.resource { resolved = RequestInfo(info, resource: found) }
   }
 
-  /// Updates the request's custom resource state.
   mutating func withCustom(_ change: (inout CustomProgress) -> Void) {
     var progress = custom.take() ?? CustomProgress()
     change(&progress)

@@ -30,7 +30,6 @@ public struct DashboardCookie: Sendable {
     return Self.sessionSecret(cookie: String(pair.dropFirst(name.count + 1)), key: key.text)
   }
 
-  /// Joins the two halves of a session's secret.
   public static func sessionSecret(cookie: String, key: String) -> String { cookie + ";" + key }
 
   /// Returns the header field that sets the cookie. A lifetime of 0 seconds removes it.

@@ -26,7 +26,6 @@ public struct DashboardRequest: Sendable {
         access: serving.access))
   }
 
-  /// Whether RBAC allows the user this action.
   public func allows(_ attributes: AccessAttributes) -> Bool {
     access.reason(user, may: attributes) != nil
   }

@@ -66,7 +66,6 @@ struct GroupVersion: Sendable {
   let version: String
   let resources: [Resource]
 
-  /// The group and version as written in `apiVersion`.
   var name: String { group.isEmpty ? version : "\(group)/\(version)" }
 
   /// The versions that OpenAPI describes, with each group's preferred version first.

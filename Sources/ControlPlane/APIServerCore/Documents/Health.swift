@@ -41,7 +41,6 @@ enum Health {
     return .respond(checkResponse(name, nil))
   }
 
-  /// The paths of the individual checks.
   static var checkPaths: [String] {
     ["healthz", "livez", "readyz"].flatMap { endpoint in
       let names = (checks(of: endpoint, isSynced: true) ?? []).map(\.name)
@@ -135,7 +134,6 @@ enum Health {
     check.isHealthy ? "[+]\(check.name) ok\n" : "[-]\(check.name) failed: reason withheld\n"
   }
 
-  /// Returns the response for one check. `failure` is nil if it passed.
   private static func checkResponse(_ name: String, _ failure: String?) -> APIResponse {
     guard let failure else { return text(.ok, "ok") }
     return text(.internalServerError, "internal server error: \(name): \(failure)\n")

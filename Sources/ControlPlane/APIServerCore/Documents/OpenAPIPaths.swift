@@ -9,7 +9,6 @@ struct OpenAPIPaths: Sendable {
   /// The list kind, if the version holds a single custom resource.
   var customList: String?
 
-  /// Every path with its operations.
   var paths: JSONObject {
     var paths = JSONObject()
     let root = version.group.isEmpty ? "/api/v1" : "/apis/\(version.name)"

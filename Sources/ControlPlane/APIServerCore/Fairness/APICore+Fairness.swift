@@ -92,7 +92,6 @@ extension APICore {
     }
   }
 
-  /// The flow control metrics in the Prometheus text format.
   public var flowControlMetrics: String { flows.metricsText }
 }
 

@@ -229,7 +229,6 @@ struct FlowControl: Sendable {
       flow: ticket.flow)
   }
 
-  /// The flow control metrics in the Prometheus text format.
   var metricsText: String {
     metrics.render(seats: levels.map { ($0, $1.nominalSeats) }.sorted(by: <))
   }

@@ -17,7 +17,6 @@ struct PriorityLevel: Sendable {
   /// The queues are served in this order.
   private var order = Deque<Int>()
 
-  /// The settings from the level's PriorityLevelConfiguration.
   struct Settings: Equatable, Sendable {
     /// An exempt level has a seat for every request.
     var isExempt = false

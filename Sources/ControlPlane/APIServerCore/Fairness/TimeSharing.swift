@@ -74,7 +74,6 @@ struct TimeSharing: Sendable {
     return id
   }
 
-  /// Records the cost of completed work.
   mutating func charge(_ cost: Int, to claim: Claim) {
     spent += cost
     levels[claim.level]?.start += Double(cost) / Double(claim.weight)

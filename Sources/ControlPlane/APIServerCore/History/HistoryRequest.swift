@@ -41,7 +41,6 @@ public struct HistoryRequest: Sendable {
     target[parameter].flatMap { $0.isEmpty ? nil : $0 }
   }
 
-  /// Throws 403 unless RBAC lets the user do this.
   public func check(_ attributes: AccessAttributes) throws(APIStatus) {
     if !allows(attributes) { throw Authorization.forbidden(UserInfo(name: user), attributes) }
   }

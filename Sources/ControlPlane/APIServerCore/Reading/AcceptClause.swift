@@ -61,7 +61,6 @@ struct AcceptClause: Equatable, Sendable {
     self.quality = quality
   }
 
-  /// Fails for an empty clause.
   private init?(_ text: Substring) {
     let parts = text.split(byte: ";", omittingEmptySubsequences: false).map(Self.trimmed)
     guard let range = parts.first, !range.isEmpty else { return nil }

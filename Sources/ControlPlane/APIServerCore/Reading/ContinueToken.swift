@@ -18,7 +18,6 @@ struct ContinueToken: Equatable, Sendable {
     self.last = last
   }
 
-  /// Fails if the text is not a valid token.
   init?(_ text: String) {
     guard let bytes = Self.decoded(text) else { return nil }
     guard

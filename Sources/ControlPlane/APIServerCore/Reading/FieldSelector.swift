@@ -52,11 +52,9 @@ struct FieldSelector: Equatable, Sendable {
 
   var isEverything: Bool { terms.isEmpty }
 
-  /// The name that the selector requires, if any.
   var name: String? { required(.name) }
   var namespace: String? { required(.namespace) }
 
-  /// Returns the value that the selector requires for a field, if any.
   func required(_ label: String, of kind: Kind) -> String? {
     SelectableFields[kind].index(of: label).flatMap { required(.selectable($0)) }
   }

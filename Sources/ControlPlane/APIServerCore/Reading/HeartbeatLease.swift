@@ -34,7 +34,6 @@ enum HeartbeatLease {
     return ObjectState(withRenewTime(object, in: view, now: now)) ?? state
   }
 
-  /// Fills in the items of a list.
   static func withRenewTime(
     _ items: ListResponseItems, of kind: Kind, in view: ClusterView, now: WallTime
   ) -> ListResponseItems {
@@ -47,7 +46,6 @@ enum HeartbeatLease {
     }
   }
 
-  /// Fills in the initial objects of a watch.
   static func withRenewTime(
     _ objects: ArraySlice<StoredObject>, of kind: Kind, in view: ClusterView, now: WallTime
   ) -> ArraySlice<StoredObject> {

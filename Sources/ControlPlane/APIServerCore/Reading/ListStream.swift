@@ -52,7 +52,6 @@ public struct ListStream: Sendable {
   /// The protobuf message. It is sent only when complete, because its length comes first.
   private var message = ByteBuffer()
   private var hasStarted = false
-  /// Whether the response head has been sent.
   var isHeadSent = false
   var warnings: [String] = []
 
@@ -70,7 +69,6 @@ public struct ListStream: Sendable {
       }
   }
 
-  /// All items of the list.
   var states: [ObjectState] {
     switch items {
     case .objects(let objects): objects.compactMap(ObjectState.init)
@@ -93,7 +91,6 @@ public struct ListStream: Sendable {
     return fields
   }
 
-  /// The number of items that remain to be written.
   var remainingCount: Int { rest.count }
 
   /// Returns the next chunk, and whether it is the last. The first non-empty chunk fixes the

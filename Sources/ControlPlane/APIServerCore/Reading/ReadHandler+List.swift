@@ -88,7 +88,6 @@ struct ListPlan: Sendable {
     return all
   }
 
-  /// Serves the list from the view.
   fileprivate func verdict(_ serving: ServerContext, after last: String?) -> HandlerAction {
     let candidates = scope.candidates(in: serving.view, serving.labels, after: last)
     var metadata = ListMetadata(revision: serving.revision)

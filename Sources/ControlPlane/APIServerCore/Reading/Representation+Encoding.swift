@@ -4,7 +4,6 @@ import JSON
 import Objects
 import Schemas
 
-/// Encodes objects and documents in the format that a client accepts.
 extension Representation {
   /// Where an object appears. A list item omits its kind, which the list specifies.
   enum Position {

@@ -92,7 +92,6 @@ struct Representation: Hashable, Sendable {
   private static let encodings: [Encoding] = [.json, .yaml, .protobuf]
   private static let framedEncodings: [Encoding] = [.json, .protobuf]
 
-  /// Returns nil for an unsupported form.
   private static func form(
     _ clause: AcceptClause, _ encoding: Encoding, _ subject: Subject
   ) -> Form? {
@@ -158,7 +157,6 @@ extension Representation.Encoding {
     }
   }
 
-  /// The headers of a response in this encoding.
   var fields: HeaderFields {
     switch self {
     case .json: Self.jsonFields

@@ -2,8 +2,8 @@ import Base
 import JSON
 import Objects
 
-/// The fields of a kind that a field selector may name, beside the name and the namespace
-/// (Kubernetes' registry strategies' ToSelectableFields and the versions' field labels).
+/// The fields of a kind that a field selector may name, besides the name and the namespace
+/// (ToSelectableFields in Kubernetes' registry strategies, and the field labels of each version).
 struct SelectableFields: Sendable {
   struct Field: Hashable, Sendable {
     /// The name in selectors, such as `spec.nodeName`.

@@ -15,7 +15,6 @@ public struct RequestID: Hashable, Comparable, Sendable {
 
 /// A complete request as the shell received it.
 public struct APIRequest: Sendable {
-  /// The HTTP method, such as `GET`.
   public let method: String
   /// The path and query as received, percent-encoded.
   public let target: String

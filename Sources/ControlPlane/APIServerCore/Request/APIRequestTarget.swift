@@ -52,7 +52,6 @@ public struct APIRequestTarget: Equatable, Sendable {
     return offset
   }
 
-  /// The first value of a query parameter, or nil if it is absent.
   public subscript(name: String) -> String? { query[name] }
 
   /// Returns a Boolean query parameter, or nil if it is absent. Clients write `True` and `1`, so

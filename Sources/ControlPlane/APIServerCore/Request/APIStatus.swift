@@ -6,7 +6,6 @@ public import ReconcilerKit
 
 /// An API error (meta/v1 Status).
 public struct APIStatus: Error, Equatable, Sendable {
-  /// The HTTP status code.
   public var code: Int
   /// meta/v1 StatusReason; empty for none.
   public var reason: String
@@ -65,7 +64,6 @@ extension APIStatus {
     APIStatus(400, "BadRequest", message)
   }
 
-  /// The error for an unknown API path.
   public static let noSuchPath = APIStatus(
     404, "NotFound", "the server could not find the requested resource", Details())
 
@@ -85,7 +83,6 @@ extension APIStatus {
     return status
   }
 
-  /// Returns the error for a request that timed out.
   public static func timeout(_ message: String) -> APIStatus {
     APIStatus(504, "Timeout", "Timeout: \(message)", Details())
   }

@@ -23,7 +23,6 @@ public struct UserInfo: Equatable, Sendable {
     self.extra = extra
   }
 
-  /// The user of a request without credentials.
   public static let anonymous = UserInfo(
     name: "system:anonymous", groups: ["system:unauthenticated"])
 }

@@ -34,7 +34,6 @@ enum ResourceMetrics {
     return .respond(representation.response(.ok, json: Bytes(json.text())))
   }
 
-  /// Returns the requested pods or nodes.
   private static func subjects(
     _ kind: Kind, _ requested: RequestInfo.ResourceRequest, _ target: APIRequestTarget,
     in view: ClusterView

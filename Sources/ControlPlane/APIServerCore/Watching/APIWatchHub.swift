@@ -169,7 +169,6 @@ struct APIWatchHub: Sendable {
 
   // MARK: - Changes
 
-  /// Sends the changes of a cache update to the watches.
   mutating func apply(
     _ update: WatchCache.Update, in cache: WatchCache, now: Moment
   ) -> [APICore.Effect] {

@@ -18,13 +18,11 @@ struct CollectionDeletion: Sendable {
   var next = 0
   /// The revision of the view that the objects were read from.
   let revision: Int64
-  /// The admission warnings for the objects processed so far.
   var warnings: [String] = []
 }
 
 /// Handles DELETE of a collection.
 extension WriteRequest {
-  /// The maximum number of warnings in one response.
   private static let warningsMax = 256
 
   mutating func deleteCollection(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
@@ -139,7 +137,6 @@ extension WriteRequest {
     return nil
   }
 
-  /// Returns the deleted objects as a list.
   private static func list(_ states: [ObjectState], _ kind: Kind, at revision: Int64) -> JSONObject
   {
     JSONObject([

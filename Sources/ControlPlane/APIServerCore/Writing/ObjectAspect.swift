@@ -19,7 +19,6 @@ enum ObjectAspect: String, Hashable, Sendable {
   /// The approval of a CertificateSigningRequest.
   case approval
 
-  /// Returns the kind of request and response bodies.
   func bodyKind(_ target: WriteTarget) -> Kind {
     switch self {
     case .scale: Scale.kind

@@ -13,7 +13,6 @@ struct ObjectResponse: Sendable {
   let status: StatusCode
   let now: WallTime
 
-  /// Returns the response for a stored object.
   func response(_ object: StoredObject) -> APIResponse {
     guard aspect != .scale, let state = ObjectState(object) else {
       return document(object.json, revision: object.modRevision)

@@ -129,7 +129,6 @@ enum PatchBody: Equatable, Sendable {
     }
   }
 
-  /// The strict decoding errors of the patch itself.
   var strictErrors: [String] {
     switch self {
     case .json(_, let strictErrors), .merge(_, let strictErrors), .strategic(_, let strictErrors):

@@ -2,9 +2,9 @@ import Base
 import JSON
 import Objects
 
-/// Kubernetes' warnings about a pod or a pod template, without those about its containers
+/// Kubernetes' warnings about a pod or a pod template, except those about its containers
 /// (pkg/api/pod warnings.go): deprecated labels, annotations and volumes, selectors that match
-/// nothing, and values that come twice.
+/// nothing, and duplicate values.
 struct PodWarnings {
   private let spec: JSONObject
   private let annotations: JSONObject

@@ -3,7 +3,6 @@ import JSON
 
 /// The duplicate keys of a YAML body, with the messages of Go's decoder (sigs.k8s.io/yaml).
 struct RepeatedKeys {
-  /// One warning for each duplicate key.
   let lines: [String]
 
   init(_ keys: [YAMLDocument.DuplicateKey]) {

@@ -7,7 +7,6 @@ import Schemas
 /// Decodes the object in a request body like Kubernetes' decoders. An undecodable body is a 400
 /// with Go's message. Unknown fields are dropped, reported as warnings, or rejected.
 struct RequestBody {
-  /// The maximum size of a body.
   static let bytesMax = 3 << 20
 
   /// The kind and version that the path serves, which the body must match.
@@ -18,7 +17,6 @@ struct RequestBody {
 
   /// The duplicates that were found while parsing the body.
   private struct Duplicates {
-    /// Whether a JSON object has a duplicate member.
     var hasDuplicateMember = false
     var repeatedKeys = RepeatedKeys([])
   }
@@ -253,7 +251,6 @@ struct RequestBody {
         + "(\(Self.summary(body)))")
   }
 
-  /// The number of body bytes that an error quotes.
   private static let summaryMax = 30
 
   private static func summary(_ body: Bytes) -> String {

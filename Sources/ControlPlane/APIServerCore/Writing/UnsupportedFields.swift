@@ -19,7 +19,7 @@ enum UnsupportedFields {
     "ephemeralContainers[].securityContext",
   ]
 
-  /// `PodWarnings` has the volume types that Kubernetes has removed too.
+  /// `PodWarnings` covers the volume types that Kubernetes has also removed.
   private static let pod =
     rows(
       [

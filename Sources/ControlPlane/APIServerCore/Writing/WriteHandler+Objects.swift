@@ -5,7 +5,6 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Handles POST and PUT of complete objects.
 extension WriteRequest {
   mutating func create(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange)
@@ -95,7 +94,6 @@ extension WriteRequest {
 
   // MARK: - Bodies
 
-  /// Decodes the body, and adds its warnings to the exchange.
   func body(
     _ exchange: inout Exchange, _ options: WriteOptions, _ aspect: ObjectAspect = .mainResource
   ) throws(APIStatus) -> JSONObject {

@@ -175,7 +175,6 @@ struct WriteRequest {
     )
   }
 
-  /// Returns the field manager of the write.
   func manager(_ options: WriteOptions, _ aspect: ObjectAspect = .mainResource) -> FieldManager {
     FieldManager(
       name: options.fieldManager, operation: .update, apiVersion: target.served.apiVersion,

@@ -22,7 +22,6 @@ struct WriteOptions: Equatable, Sendable {
     case strict = "Strict"
   }
 
-  /// The maximum length of a field manager's name.
   private static let managerBytesMax = 128
 
   init(_ exchange: Exchange, isApply: Bool = false) throws(APIStatus) {
@@ -68,7 +67,6 @@ struct WriteOptions: Equatable, Sendable {
     }
   }
 
-  /// Returns a 422 for invalid options of this kind.
   static func invalid(_ kind: String, _ errors: [FieldError]) -> APIStatus {
     let kind = Kind(
       group: "meta.k8s.io", version: "v1", name: kind, plural: "", isNamespaced: false)

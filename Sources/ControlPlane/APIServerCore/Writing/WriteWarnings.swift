@@ -169,7 +169,6 @@ public enum WriteWarnings {
     return warnings
   }
 
-  /// Warns about fractional byte quantities.
   private static func amountWarnings(_ resources: JSONValue?, at fieldPath: String) -> [String] {
     ["limits", "requests"].flatMap { side in
       ["memory", "ephemeral-storage"].compactMap { name in

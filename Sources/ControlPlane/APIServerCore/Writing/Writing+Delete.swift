@@ -4,7 +4,6 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// DELETE of one object.
 extension WriteRequest {
   mutating func delete(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
     let request = try DeleteRequest(exchange)
@@ -55,7 +54,6 @@ extension WriteRequest {
     ].contains(kind.directory)
   }
 
-  /// Returns the success Status for a deleted object.
   private func deletedResponse(_ object: StoredObject) -> APIResponse {
     var details = APIStatus.Details(
       name: target.name, group: target.served.group, kind: target.served.plural)

@@ -3,7 +3,6 @@ import HTTP
 import JSON
 import Objects
 
-/// Handles writes to subresources.
 extension WriteRequest {
   mutating func subresource(
     _ name: String, _ exchange: inout Exchange
@@ -30,7 +29,6 @@ extension WriteRequest {
 
 /// The subresources that the API server serves.
 enum ServedSubresources {
-  /// Returns the verbs of a subresource, or nil if it is not served.
   static func verbs(of name: String, below info: RequestInfo) -> [String]? {
     guard info.resource?.rest.isEmpty == true else { return nil }
     return info.resource?.resource?.subresources.first { $0.name == name }?.verbs

@@ -1,7 +1,6 @@
 import Base
 import Objects
 
-/// Removes old and purged versions.
 extension HistoryLog {
   /// Removes the changes up to a time. If more than `bytesMax` are left, it also removes the oldest
   /// changes of the namespaces that use the most. The last version of an object is always kept.

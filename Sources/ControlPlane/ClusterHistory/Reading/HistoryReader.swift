@@ -131,7 +131,6 @@ final class HistoryReader {
     return index.key(of: last)
   }
 
-  /// Returns the named object and its last entry.
   func namedObject() throws -> (key: ObjectKey, last: Entry) {
     guard let named else { throw APIStatus.badRequest("specify an object as KIND/NAME") }
     if let last = entry(of: named, at: request.revision) { return (named, last) }

@@ -47,7 +47,6 @@ extension HistoryRecorder {
     }
   }
 
-  /// Handles the store's response to a purge.
   mutating func handlePurgeResult(_ call: StoreCallID, _ result: StoreResult) {
     guard let position = waiting.firstIndex(where: { $0.stage == .storingPurge(call) }) else {
       return

@@ -10,7 +10,6 @@ struct HistoryDigest {
   let text: Int
   /// The hash of the declared content, independent of field order.
   let content: Int
-  /// The hash of the `RecordedStatus`.
   let recordedStatus: Int
 
   private static let status: Bytes = #""status":{"#

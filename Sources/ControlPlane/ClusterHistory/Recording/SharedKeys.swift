@@ -9,7 +9,6 @@ struct SharedKeys {
   var informer = Informer("/history/")
   var secret: Bytes
   fileprivate(set) var isSecretStored = false
-  /// The purges by object key.
   private(set) var purges: [Bytes: Purge] = [:]
   /// The revision of the last purge that may not have been applied; 0 if there is none.
   var unappliedRevision: Int64 = 0

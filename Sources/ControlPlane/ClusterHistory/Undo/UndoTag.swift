@@ -15,7 +15,6 @@ struct UndoTag {
 
   var text: String { "\(Self.prefix)\(id).\(since).\(command)" }
 
-  /// Returns nil for any other client.
   static func of(_ client: Bytes) -> UndoTag? {
     guard client.hasPrefix(prefix) else { return nil }
     let text = client.dropFirst(prefix.count).text

@@ -25,7 +25,6 @@ struct CalendarDay {
 }
 
 extension CalendarDay {
-  /// Finds the day of a time in seconds since 1970.
   init(containing time: Int64) {
     self.init(number: time / Self.seconds - (time % Self.seconds < 0 ? 1 : 0))
   }

@@ -137,7 +137,6 @@ extension CronSchedule {
     return .every(max(1, nanoseconds / 1_000_000_000))
   }
 
-  /// Returns Go's error message for an invalid duration.
   private static func durationError(_ text: String) -> String {
     func isNumeric(_ character: Character) -> Bool { "0123456789.".contains(character) }
     let subject = "duration \(GoText.quoted(text))"

@@ -47,7 +47,6 @@ public enum Defaults {
     edit("spec", of: &object, templateOfSpec)
   }
 
-  /// Applies the defaults to a spec's pod template.
   static func templateOfSpec(_ spec: inout JSONObject) -> Bool {
     edit("template", of: &spec) { template in edit("spec", of: &template, podSpec) }
   }

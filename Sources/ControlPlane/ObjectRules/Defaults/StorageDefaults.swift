@@ -3,7 +3,6 @@ public import JSON
 import Objects
 public import ReconcilerKit
 
-/// The constant defaults of the storage kinds.
 extension DefaultRows {
   static let persistentVolumeClaim = DefaultsTree(
     """
@@ -104,7 +103,6 @@ extension Defaults {
   }
 }
 
-/// Admission of new storage objects.
 extension BuiltInAdmission {
   /// Sets the default class on a new claim that specifies no class. An empty class counts as
   /// specified.

@@ -232,7 +232,6 @@ extension Defaults {
   }
 }
 
-/// Admission of workloads.
 extension BuiltInAdmission {
   private static let templateGeneration = "deprecated.daemonset.template.generation"
 

@@ -29,6 +29,5 @@ public enum QuotaCount {
     !Quota(quota).names(of: kind).isEmpty
   }
 
-  /// Whether quotas count objects of this kind.
   public static func counts(_ kind: Kind) -> Bool { QuotaUsage.counts(kind) }
 }

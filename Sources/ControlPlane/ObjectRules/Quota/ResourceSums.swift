@@ -59,7 +59,6 @@ struct ResourceSums: Equatable, Sendable {
     names.map { "\($0)=\(amounts[$0] ?? .zero)" }.joined(separator: ",")
   }
 
-  /// The amounts as a ResourceList, sorted by name.
   var json: JSONValue {
     .object(
       JSONObject(

@@ -3,7 +3,6 @@ import Objects
 
 /// The priority classes that every cluster has.
 public enum SystemClasses {
-  /// The manifests with which they are created.
   public static let manifests: [(name: String, json: JSONObject)] = PodClasses.system.map { known in
     (
       known.name,

@@ -9,7 +9,6 @@ public struct AddressLiteral: Sendable {
 
   private static let mappedPrefix: [UInt8] = Array(repeating: 0, count: 10) + [0xFF, 0xFF]
 
-  /// Fails if the text is not an IP address.
   public init?(_ text: String) {
     if let bytes = Self.bytesV4(text.utf8[...]) {
       self.init(ipv4: bytes)
@@ -166,7 +165,6 @@ public struct NetworkLiteral: Sendable {
   public let length: Int
   let hasLeadingZeros: Bool
 
-  /// Fails if the text is not a CIDR.
   public init?(_ text: String) {
     let parts = text.utf8.split(
       separator: UInt8(ascii: "/"), maxSplits: 1, omittingEmptySubsequences: false)

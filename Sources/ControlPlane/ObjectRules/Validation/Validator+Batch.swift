@@ -23,7 +23,6 @@ extension Validator {
     }
   }
 
-  /// Validates the spec of a Job, including its selector (ValidateJobSpec).
   private mutating func jobSpec(_ spec: JSONObject) {
     jobTemplateSpec(spec)
     if let selector = spec["selector"]?.object {

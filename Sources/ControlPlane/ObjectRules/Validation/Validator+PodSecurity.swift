@@ -6,7 +6,6 @@ import Objects
 extension Validator {
   private static let profileTypes = ["Localhost", "RuntimeDefault", "Unconfined"]
 
-  /// Validates the seccomp and AppArmor profiles of a pod or a container.
   mutating func profiles(of context: JSONObject) {
     ifObject("seccompProfile", of: context) { validator, profile in
       validator.profileType(profile, "seccompProfile")

@@ -133,7 +133,6 @@ extension Validator {
 
   private static let idRange = "must be between 0 and 2147483647, inclusive"
 
-  /// Validates a user or group ID.
   mutating func userOrGroupID(_ field: String, of parent: JSONObject) {
     guard let id = parent[field]?.int64, !(0...Int64(Int32.max)).contains(id) else { return }
     invalid(field, id, Self.idRange)

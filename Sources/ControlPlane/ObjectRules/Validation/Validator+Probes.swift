@@ -104,7 +104,6 @@ extension Validator {
     }
   }
 
-  /// Validates a port number or name.
   private mutating func port(_ field: String, of parent: JSONObject) {
     switch IntOrString(json: parent[field]) {
     case .string(let name): invalid(field, name, NameSyntax.validatePortName(name))

@@ -28,7 +28,6 @@ extension Validator {
     }
   }
 
-  /// Validates a label key.
   mutating func labelName(_ field: String, of parent: JSONObject) {
     let name = parent[field]?.string ?? ""
     invalid(field, name, NameSyntax.validateQualifiedName(name))

@@ -2,7 +2,6 @@ import Base
 import JSON
 import Objects
 
-/// Validates writes through subresources.
 extension Validator {
   /// Validates a namespace's `spec.finalizers` (ValidateNamespaceFinalizeUpdate).
   mutating func namespaceFinalizers(_ object: JSONObject) {

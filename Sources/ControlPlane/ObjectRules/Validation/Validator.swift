@@ -38,14 +38,12 @@ struct Validator {
     pop()
   }
 
-  /// Runs `body` at an entry of a map.
   mutating func within(key: String, _ body: (inout Validator) -> Void) {
     push(.key(key))
     body(&self)
     pop()
   }
 
-  /// Runs `body` at an element of a list.
   mutating func within(index: Int, _ body: (inout Validator) -> Void) {
     push(.index(index))
     body(&self)

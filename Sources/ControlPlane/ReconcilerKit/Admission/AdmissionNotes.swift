@@ -2,7 +2,6 @@
 public struct AdmissionNotes: Hashable, Sendable {
   /// Each is sent to the client in a `Warning` header.
   public var warnings: [String] = []
-  /// The annotations for the audit log.
   public var auditAnnotations: [String: String] = [:]
 
   public init() {}

@@ -38,7 +38,6 @@ public enum ObjectGroup: Hashable, Sendable {
   case ingresses(referencing: ObjectKey)
   /// The Namespaces with the annotation of `HostReservations`.
   case namespacesReservingHosts
-  /// The Services of type LoadBalancer.
   case loadBalancers
   /// The HorizontalPodAutoscalers whose target, of any kind, has this name.
   case autoscalers(namespace: String, target: String)
@@ -54,7 +53,6 @@ public enum ObjectGroup: Hashable, Sendable {
   /// The claims without a `volumeName`.
   public static let unboundClaims = ObjectGroup.claims(referencing: "")
 
-  /// Returns the groups that an object belongs to.
   static func all(of object: StoredObject) -> [ObjectGroup] {
     switch object.key {
     case .object(let key): return all(of: object, at: key)

@@ -42,7 +42,6 @@ public struct BootstrapPolicy: Sendable {
     namespaces = Set((roles + bindings).map(\.key.namespace).filter { !$0.isEmpty })
   }
 
-  /// Returns the value after `NAME=`, or nil if the option is absent.
   private static func option(_ name: String, of tokens: [String]) -> String? {
     tokens.first { $0.hasPrefix(name + "=") }.map { String($0.dropFirst(name.count + 1)) }
   }

@@ -36,8 +36,7 @@ struct AutoscalerReport {
       "the HPA controller was unable to \(action): \(failure.message)")
   }
 
-  /// Returns the steps that update the status if it has changed, and record each new warning as an
-  /// Event.
+  /// Returns the steps that write a changed status and record each new warning as an Event.
   func steps(in view: ClusterView) -> [Step] {
     let isChanged = Autoscaler(autoscaler).status != status
     return (isChanged ? [Step([update])] : []) + events(in: view)

@@ -11,14 +11,12 @@ struct MetricSource {
   let path: String
   private let isAdapter: Bool
 
-  /// The objects that a metric describes.
   enum Subject {
     case pods(LabelSelector)
     case object(AutoscalingV2.CrossVersionObjectReference)
     case external
   }
 
-  /// The reason why a metric cannot be read.
   struct Failure: Error {
     let text: String
   }

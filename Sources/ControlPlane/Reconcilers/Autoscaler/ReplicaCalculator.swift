@@ -162,7 +162,6 @@ struct ReplicaCalculator {
     return podGroups
   }
 
-  /// Returns the pods' usage by uid.
   private func usageByUID(for metric: ResourceMetric) throws(AutoscalerFailure) -> [String:
     PodUsage]
   {

@@ -53,8 +53,8 @@ struct ScalingHistory: Sendable {
 extension WallTime {
   func distance(to later: WallTime) -> Duration { .milliseconds(later.milliseconds - milliseconds) }
 
-  /// Whether the time is within `span` of `now`, in either direction, so that a clock that is set
-  /// back also expires it.
+  /// Whether the time is within `span` of `now`. Both directions count, because the clock may be
+  /// set back.
   func isWithin(_ span: Duration, before now: WallTime) -> Bool {
     max(distance(to: now), now.distance(to: self)) < span
   }

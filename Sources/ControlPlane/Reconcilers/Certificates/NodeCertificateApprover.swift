@@ -85,7 +85,6 @@ public struct NodeCertificateApprover: Reconciler {
 }
 
 extension CertificatesV1.CertificateSigningRequestSpec {
-  /// Returns whether the subject of a binding matches the requester.
   fileprivate func isRequester(by subject: RBACV1.Subject) -> Bool {
     guard !subject.name.isEmpty, !username.isEmpty else { return false }
     switch subject.kind {

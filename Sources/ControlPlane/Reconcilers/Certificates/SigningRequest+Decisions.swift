@@ -14,7 +14,6 @@ extension SigningRequest.Decision {
 }
 
 extension SigningRequest {
-  /// Returns the key of a CertificateSigningRequest, or no keys for any other object.
   static func keys(of object: StoredObject?) -> [WorkKey] {
     guard let key = object?.objectKey, key.kind == .certificateSigningRequest else { return [] }
     return [.object(key)]

@@ -75,7 +75,6 @@ struct RevisionHistory {
 }
 
 extension StoredObject {
-  /// Returns the key of another object in this object's namespace.
   func siblingKey(_ kind: Kind, _ name: String) -> ObjectKey {
     ObjectKey(kind, namespace: objectKey?.namespace ?? "", name: name)
   }

@@ -7,7 +7,6 @@ import Objects
 struct SetSnapshot {
   let object: StoredObject
   let history: RevisionHistory
-  /// The revision of the current template.
   let updateRevision: ControllerRevision
   let pods: [SetPod]
   let now: WallTime
@@ -32,7 +31,6 @@ struct SetSnapshot {
 /// A pod of a StatefulSet or DaemonSet, with its rollout state.
 struct SetPod {
   let object: StoredObject
-  /// Whether the pod has the set's current template.
   let isUpdated: Bool
   /// The remaining part of `minReadySeconds`, or nil if the pod is not ready.
   let timeUntilAvailable: Duration?
@@ -41,7 +39,6 @@ struct SetPod {
   var isTerminal: Bool { object.pod?.isTerminal == true }
   var isReady: Bool { object.pod?.isReady == true && !isTerminal }
   var isAvailable: Bool { isReady && timeUntilAvailable == .zero }
-  /// Whether the pod is available and not terminating.
   var isHealthy: Bool { isAvailable && !isTerminating }
 
   /// Returns the time since the pod was created. Never negative.

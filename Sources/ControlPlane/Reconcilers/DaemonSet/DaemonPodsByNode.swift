@@ -16,7 +16,6 @@ struct DaemonPodsByNode {
     /// Sorted with bound pods first, then by age, oldest first.
     let pods: [SetPod]
 
-    /// The pods that are neither terminal nor terminating.
     var active: [SetPod] { pods.filter(\.object.isActivePod) }
     var lastTerminalPod: SetPod? { pods.last(where: \.isTerminal) }
   }
@@ -38,7 +37,6 @@ struct DaemonPodsByNode {
     }
   }
 
-  /// The number of nodes that should have a pod.
   var desired: Int64 { Int64(nodes.count { $0.eligibility == .eligible }) }
 
   /// Returns the set's status (apps/v1 DaemonSetStatus). Only the first pod of each node counts.

@@ -29,7 +29,6 @@ struct ConfigurationCopy {
     return copies.sorted { $0.version < $1.version }
   }
 
-  /// Returns whether an object is annotated as a copy of this source.
   static func isCopy(_ object: StoredObject, of source: ConfigurationPins.Source) -> Bool {
     !object.meta.isBeingDeleted && object.meta.annotations[sourceAnnotation] == source.name
   }

@@ -7,7 +7,6 @@ import Registry
 struct OwnedReplicaSet {
   let object: StoredObject
   let key: ObjectKey
-  /// The desired number of pods (`spec.replicas`).
   let replicas: Int64
   let status: Status
   let minReadySeconds: Int64
@@ -44,7 +43,6 @@ struct OwnedReplicaSet {
   var hash: String { object.meta.labels[TemplateHash.label] ?? "" }
   var template: CoreV1.PodTemplateSpec { AppsV1.ReplicaSet(object).spec.template }
   var isBeingDeleted: Bool { object.meta.isBeingDeleted }
-  /// Whether the ReplicaSet has replicas and is not being deleted.
   var isActive: Bool { replicas > 0 && !isBeingDeleted }
   /// The Deployment's replica count when this set was last scaled
   /// (`deployment.kubernetes.io/desired-replicas`).
@@ -61,7 +59,6 @@ struct OwnedReplicaSet {
     Self.number(object.meta.annotations[name]).map { min($0, Int64(Int32.max)) }
   }
 
-  /// Parses a non-negative integer.
   static func number(_ text: String?) -> Int64? {
     guard let text, let number = Int64(text), number >= 0 else { return nil }
     return number

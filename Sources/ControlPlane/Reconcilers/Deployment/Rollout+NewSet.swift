@@ -5,7 +5,6 @@ import ReconcilerKit
 
 /// Creates and updates the ReplicaSet for the Deployment's current template.
 extension Rollout {
-  /// The result of planning a new ReplicaSet.
   enum Creation {
     case create(Step, ObjectKey)
     /// Another object has the name. Incrementing `status.collisionCount` produces a new name.

@@ -103,7 +103,6 @@ extension Rollout {
 
   // MARK: - Rolling update
 
-  /// Returns the next scaling steps of a rolling update.
   func rollingUpdateSteps() -> [Step] {
     guard let newSetIndex, !sets[newSetIndex].isBeingDeleted else { return [] }
     var steps: [Step] = []

@@ -39,13 +39,11 @@ extension Rollout {
       && counts.available == spec.replicas
   }
 
-  /// The stored Progressing condition.
   var progressingCondition: Condition? { status.conditions[Self.progressing] }
 
   /// The name of the current rollout in messages.
   var subject: String { newSet.map { "ReplicaSet \"\($0.name)\"" } ?? "Deployment \"\(key.name)\"" }
 
-  /// Whether the status reflects the current spec.
   var isObserved: Bool { status.observedGeneration == deployment.meta.generation }
 
   /// Whether the status reports that the current rollout exceeded its progress deadline.
@@ -202,7 +200,6 @@ extension Rollout {
     conditions.update(.init(type, failure.status, failure.reason, failure.message), at: now)
   }
 
-  /// Returns the condition for a failure to create the newest set.
   func createFailureCondition(of set: String, _ rejection: Rejection) -> Condition? {
     guard spec.progressDeadlineSeconds != nil else { return nil }
     return .init(
@@ -210,7 +207,6 @@ extension Rollout {
       "Failed to create new replica set \"\(set)\": \(rejection.message)")
   }
 
-  /// Returns the condition for a failure to create a copy of a ConfigMap or Secret.
   func copyFailureCondition(_ rejection: Rejection) -> Condition {
     .init(
       Self.progressing, "False", "ConfigurationCopyError",

@@ -41,7 +41,6 @@ enum TemplateHash {
     return left.spec == right.spec || areEquivalent(left, right)
   }
 
-  /// Returns the template without its spec and its hash label.
   private static func metadataOnly(_ template: CoreV1.PodTemplateSpec) -> CoreV1.PodTemplateSpec {
     var metadata = template.metadata
     metadata.labels[label] = nil

@@ -41,7 +41,6 @@ struct DesiredPod {
   private static let driversPerStepMax = 2
   private static let resourceClaimsPerStepMax = 1
 
-  /// `previous` is the currently stored desired state, if any.
   init(_ pod: StoredObject, on node: String, previous: JSONObject?, in view: ClusterView) {
     self.pod = pod
     self.node = ObjectKey(.node, name: node)
@@ -208,7 +207,6 @@ struct DesiredPod {
     ]
   }
 
-  /// Returns the names of the CSI drivers of a desired pod's volumes.
   static func csiDriverNames(of pod: JSONObject) -> Set<String> {
     let claims = (pod["claims"]?.object?.members ?? []).map { $0.value["spec"] ?? .null }
     let volumes = claims + (pod["spec"]?["volumes"]?.array ?? [])

@@ -55,7 +55,6 @@ public struct Dispatcher: Reconciler {
     return keys.map(WorkKey.key)
   }
 
-  /// Returns the key of a pod's desired state, or nil if the pod is not bound.
   private static func desiredKey(of pod: StoredObject) -> StoreKey? {
     guard let node = pod.pod?.node, !node.isEmpty else { return nil }
     let desiredKey = StoreKey.desiredPod(node: node, uid: pod.meta.uid)
@@ -86,7 +85,6 @@ public struct Dispatcher: Reconciler {
     }
   }
 
-  /// Returns the grants of a deleted node or namespace.
   private static func grants(ofDeleted deleted: ObjectKey, in view: ClusterView) -> [StoreKey] {
     switch deleted.kind {
     case .namespace: view.members(of: .grants(namespace: deleted.name)).map(\.key)

@@ -18,7 +18,6 @@ struct Grants {
   /// transactions.
   private static let perStepMax = 60
 
-  /// Returns the grants to write together with a desired pod.
   func intents(for pod: JSONObject, uid: String) -> [Intent] {
     let missing = Self.sources(of: pod).filter { !isGranted($0, to: uid) }
     return missing.prefix(Self.perStepMax).map {

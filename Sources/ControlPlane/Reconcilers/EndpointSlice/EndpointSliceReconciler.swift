@@ -98,7 +98,6 @@ public struct EndpointSliceReconciler: Reconciler {
       .filter { !$0.meta.isBeingDeleted }
   }
 
-  /// Returns the desired endpoints, grouped by ports.
   private static func desiredEndpoints(
     _ pods: ServicePods, _ family: String, in view: ClusterView
   ) -> [EndpointPorts: [DiscoveryV1.Endpoint]] {

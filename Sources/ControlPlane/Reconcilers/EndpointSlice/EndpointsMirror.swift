@@ -65,7 +65,6 @@ public struct EndpointsMirror: Reconciler {
       && !object.meta.isBeingDeleted
   }
 
-  /// Returns the endpoints of one address family, grouped by ports.
   private static func desiredEndpoints(
     from endpoints: StoredObject, _ family: String
   ) -> [EndpointPorts: [DiscoveryV1.Endpoint]] {

@@ -62,7 +62,6 @@ struct ServicePods {
     }
   }
 
-  /// Returns the pod's first IP address of a family.
   static func address(of pod: StoredObject, _ family: String) -> String? {
     addresses(of: pod).first { Self.family(of: $0) == family }
   }

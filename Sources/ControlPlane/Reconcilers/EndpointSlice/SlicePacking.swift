@@ -40,7 +40,6 @@ struct SlicePacking {
     self.desired = desired
   }
 
-  /// An existing slice and its new endpoints.
   private struct Draft {
     let old: StoredObject
     var endpoints: [Endpoint]
@@ -164,7 +163,6 @@ struct SlicePacking {
     return Step([.create(.endpointSlice, withMetadata(slice))], guards: [.exists(owner.object)])
   }
 
-  /// Returns the slice with its labels, its owner and its groups.
   private func withMetadata(_ slice: DiscoveryV1.EndpointSlice) -> JSONObject {
     var slice = slice
     var labels = owner.labels

@@ -32,7 +32,6 @@ public struct Forecast: Sendable {
   }
 
   public struct Finding: Sendable {
-    /// The object that the finding is about, if there is one.
     public let key: ObjectKey?
     public let text: String
 

@@ -14,7 +14,6 @@ struct SimulatedNodeAgents {
 
   init(initial: ClusterView, check: StartCheck) { (self.initial, self.check) = (initial, check) }
 
-  /// Simulates the nodes' responses to writes of these keys.
   mutating func respond(on keys: Set<StoreKey>, in copy: inout ClusterCopy) {
     let objects = keys.compactMap { copy.view[$0] }.sorted { $0.keyBytes < $1.keyBytes }
     for object in objects {

@@ -75,7 +75,6 @@ public struct GarbageCollector: Reconciler {
     return owners.map(\.uid).filter { seen.insert($0).inserted }
   }
 
-  /// Whether the owner is being deleted and is waiting for its dependents.
   private static func awaitsDependents(_ owner: StoredObject) -> Bool {
     owner.meta.isBeingDeleted
       && (owner.meta.finalizers.contains(foregroundFinalizer)

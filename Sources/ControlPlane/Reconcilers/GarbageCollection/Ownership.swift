@@ -92,7 +92,6 @@ struct Ownership {
     ])
   }
 
-  /// Clears `blockOwnerDeletion` on all of the object's owner references.
   private func unblockOwnersPlan() -> Plan {
     var updated = AnyKind.Object(object)
     var owners = updated.metadata.ownerReferences

@@ -82,7 +82,6 @@ struct GatewayListener {
     }
   }
 
-  /// The reason why the listener receives no traffic.
   var problem: GatewayProblem? {
     rejection ?? conflict ?? (endpoint?.usesTLS == true && certificate == nil ? unresolved : nil)
   }

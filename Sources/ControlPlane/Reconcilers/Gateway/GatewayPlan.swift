@@ -46,7 +46,6 @@ struct GatewayPlan {
     }
   }
 
-  /// The reason why the nodes do not serve the current record.
   private var pending: GatewayProblem? {
     if let problem { return GatewayProblem("Invalid", problem.message) }
     if !nodes.addresses.isEmpty, nodes.isLoaded, steps.isEmpty { return nil }

@@ -8,7 +8,6 @@ import ReconcilerKit
 struct IngressPlacement {
   /// Nil for an Ingress that Keelson does not serve.
   private(set) var record: IngressRecord?
-  /// The desired record for each node.
   private(set) var records: [String: IngressRecord] = [:]
   /// The addresses of the nodes that currently serve the Ingress.
   private(set) var addresses: [String] = []

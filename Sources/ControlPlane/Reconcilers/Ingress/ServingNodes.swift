@@ -9,7 +9,6 @@ import Schemas
 /// The nodes that an IngressClass or a GatewayClass selects for a record, and their reported
 /// status.
 struct ServingNodes {
-  /// The desired record for each node.
   private(set) var records: [String: IngressRecord] = [:]
   /// The addresses of the nodes that serve the record, possibly in an earlier version.
   private(set) var addresses: [String] = []

@@ -74,7 +74,6 @@ struct JobPod {
       ?? object.meta.creationTime
   }
 
-  /// Returns the statuses of a pod's containers, then those of its init containers.
   static func containers(of pod: StoredObject) -> [CoreV1.ContainerStatus] {
     let status = CoreV1.Pod(pod).status
     return status.containerStatuses + status.initContainerStatuses

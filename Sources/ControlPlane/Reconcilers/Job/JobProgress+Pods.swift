@@ -6,7 +6,6 @@ import ReconcilerKit
 
 /// Decides which pods to create and delete. Every step compares the Job.
 extension JobProgress {
-  /// The number of pods that should be active.
   private var desiredActiveCount: Int {
     guard verdict == nil, !spec.isSuspended else { return 0 }
     if let completions = spec.completions {

@@ -8,9 +8,7 @@ struct JobProgress {
   let job: StoredObject
   let spec: JobSpec
   let now: WallTime
-  /// Whether pods can be created, because the namespace is not being deleted.
   let canCreatePods: Bool
-  /// The stored conditions.
   let conditions: [Condition]
   /// All pods that may still be running or still have their finalizer.
   let pods: [JobPod]

@@ -3,7 +3,6 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Builds the pods of a Job.
 extension JobSpec {
   /// A generated name has at most 63 characters, of which five are random.
   private static let prefixBytesMax = 58

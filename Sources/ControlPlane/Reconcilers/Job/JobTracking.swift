@@ -9,7 +9,6 @@ enum JobTracking {
     pod.meta.finalizers.contains(ObjectIndexFields.jobFinalizer)
   }
 
-  /// Returns the pod with or without the finalizer.
   static func setting(_ isTracked: Bool, in pod: CoreV1.Pod) -> CoreV1.Pod {
     var pod = pod
     let others = pod.metadata.finalizers.filter { $0 != ObjectIndexFields.jobFinalizer }
@@ -21,7 +20,6 @@ enum JobTracking {
     Step([.update(from: pod, to: setting(isTracked, in: CoreV1.Pod(pod)).json)], guards: guards)
   }
 
-  /// Returns whether a Job is finished or being deleted, so that it counts no more pods.
   static func hasStoppedCounting(_ job: StoredObject) -> Bool {
     job.meta.isBeingDeleted || JobCompletion(job) != nil
   }

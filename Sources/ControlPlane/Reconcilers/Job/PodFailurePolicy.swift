@@ -27,7 +27,6 @@ struct PodFailurePolicy {
     return .count
   }
 
-  /// Describes the first container whose exit code matches the rule. Code 0 never matches.
   private static func exitCode(of pod: StoredObject, _ rule: BatchV1.PodFailurePolicyRule)
     -> String?
   {
@@ -43,7 +42,6 @@ struct PodFailurePolicy {
     return nil
   }
 
-  /// Describes the first pod condition that matches the rule.
   private static func condition(of pod: StoredObject, _ rule: BatchV1.PodFailurePolicyRule)
     -> String?
   {

@@ -12,7 +12,6 @@ struct APIServerEndpoints {
   private static let skipLabel = EndpointsMirror.skipLabel
   private static var service: ObjectKey { KubernetesServiceReconciler.key }
 
-  /// A port, and the server addresses that use it.
   private struct Group {
     let port: Int64
     var servers: [ServerAddress]

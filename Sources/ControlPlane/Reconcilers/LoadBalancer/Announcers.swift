@@ -23,7 +23,6 @@ enum Announcers {
       ? .nothing : Plan([Step([.put(stored.key, updated.json, from: stored)])])
   }
 
-  /// Returns the nodes that could announce an address, with their reports.
   static func eligibleNodes(
     to address: IPAddress, of service: LoadBalancerService, in view: ClusterView
   ) -> [String: BalancerReport] {

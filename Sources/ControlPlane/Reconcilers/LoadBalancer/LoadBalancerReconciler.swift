@@ -41,7 +41,6 @@ public struct LoadBalancerReconciler: Reconciler {
     }
   }
 
-  /// Removes the condition from a Service that is no longer of type LoadBalancer.
   private static func removeCondition(_ service: StoredObject?) -> Plan {
     guard let service else { return .nothing }
     var updated = CoreV1.Service(service)

@@ -5,9 +5,7 @@ import ReconcilerKit
 /// The objects that remain in a terminating namespace, and the conditions that report them
 /// (pkg/controller/namespace/deletion).
 struct RemainingContent {
-  /// The number of objects of each kind.
   private var counts: [(kind: Kind, count: Int)] = []
-  /// The number of objects that have each finalizer.
   private var finalizerCounts: [String: Int] = [:]
 
   init(_ contents: [(Kind, ArraySlice<StoredObject>)]) {

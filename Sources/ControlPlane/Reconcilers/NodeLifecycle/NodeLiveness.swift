@@ -7,7 +7,6 @@ import ReconcilerKit
 /// which expires with its lease. A kubelet renews a Lease in `kube-node-lease`, and the heartbeat
 /// times in its status.
 struct NodeLiveness {
-  /// The source of the node's heartbeats.
   enum Source {
     /// A Keelson agent. `heartbeat` is nil if it has expired.
     case agent(heartbeat: StoredObject?)
@@ -43,7 +42,6 @@ struct NodeLiveness {
     source = .kubelet(lease: lease, lastSeen: max(renewed, posted), grace: Self.grace)
   }
 
-  /// Whether the node has, or had, a Keelson agent.
   static func hasKeelsonAgent(_ name: String, in view: ClusterView) -> Bool {
     view[.actualNode(name)] != nil || view[.heartbeat(name)] != nil
   }

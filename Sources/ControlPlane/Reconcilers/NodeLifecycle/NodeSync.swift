@@ -200,7 +200,6 @@ struct NodeSync {
     return info.taints.contains { $0.effect == .noExecute && Self.ownKeys.contains($0.key) }
   }
 
-  /// The update of the taints, or nil if they are correct.
   var taintsStep: Step? {
     var changed = CoreV1.Node(node)
     let current = changed.spec.taints

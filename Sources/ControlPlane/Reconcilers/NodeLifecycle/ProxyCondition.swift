@@ -20,7 +20,6 @@ struct ProxyCondition {
     report = view[.actualProxy(node.meta.name)].map { ProxyReport($0.json) }
   }
 
-  /// The step that updates the condition, or nil if it is up to date.
   var step: Step? {
     var changed = CoreV1.Node(node)
     let before = changed.status.conditions[Self.type]

@@ -16,7 +16,6 @@ public struct PodGarbageCollector: Reconciler {
 
   /// How long a node may be missing before its pods are deleted (podgc's quarantine).
   private static let nodeGrace = Duration.seconds(40)
-  /// The maximum number of pods that one plan deletes.
   private static let removalsMax = 500
 
   public init(terminatedPodsMax: Int = 12_500) {

@@ -39,7 +39,6 @@ struct DeletionOrder {
     ranks = pods.map { Self.rank(of: $0, related, now) }
   }
 
-  /// Returns the first `count` pods to delete, in order.
   func first(_ count: Int) -> [StoredObject] {
     let order = pods.indices.sorted { Self.precedes(ranks[$0], ranks[$1]) }
     return order.prefix(count).map { pods[$0] }

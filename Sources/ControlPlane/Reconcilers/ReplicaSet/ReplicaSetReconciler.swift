@@ -134,7 +134,6 @@ public struct ReplicaSetReconciler: WorkloadController {
       ? .nothing : Plan([Step([.updateStatus(from: set, to: status)])])
   }
 
-  /// Returns the ReplicaSet with its current status.
   private static func status(
     of set: StoredObject, _ spec: ReplicaSetSpec, _ pods: [StoredObject], _ counts: PodCounts,
     in view: ClusterView

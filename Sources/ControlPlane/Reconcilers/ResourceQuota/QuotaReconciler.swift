@@ -60,7 +60,6 @@ public struct QuotaReconciler: Reconciler {
     return keys
   }
 
-  /// Whether the object's quota usage may have changed.
   private static func mayChangeUsage(_ old: StoredObject?, _ new: StoredObject?) -> Bool {
     guard let old, let new else { return true }
     if let before = old.pod, let after = new.pod, before.isTerminal != after.isTerminal {

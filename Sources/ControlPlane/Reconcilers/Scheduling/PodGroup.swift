@@ -17,7 +17,6 @@ struct PodGroup {
   private static let nameKey = "pod-group.scheduling.sigs.k8s.io/name"
   private static let minimumKey = "pod-group.scheduling.sigs.k8s.io/min-available"
 
-  /// Returns nil for a pod that belongs to no group.
   init?(_ pod: ObjectMeta) {
     guard let text = pod.labels[Self.nameKey] ?? pod.annotations[Self.nameKey] else { return nil }
     name = Name(namespace: pod.namespace, text: text)

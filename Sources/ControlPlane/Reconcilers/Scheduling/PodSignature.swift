@@ -39,7 +39,6 @@ extension StoredObject {
     pod.flatMap { $0.scheduler.isEmpty ? nil : $0.scheduler } ?? Scheduler.schedulerName
   }
 
-  /// Whether the pod has PersistentVolumeClaims or ResourceClaims.
   var hasClaims: Bool { pod.map { !$0.claims.isEmpty || !$0.resourceClaims.isEmpty } ?? false }
 
   var nominatedNode: String? {

@@ -15,7 +15,6 @@ struct SchedulerIndex: ViewIndex {
   /// The capacity that the last plan reserved. A pod may have been unschedulable only because of
   /// it.
   private var assumedPods: [StoreKey: (resident: AssignedPod, node: String)] = [:]
-  /// The number of scheduling attempts so far.
   private(set) var attempts = 0
 
   /// The limit of placements per plan, so that new pods do not wait for a long backlog.

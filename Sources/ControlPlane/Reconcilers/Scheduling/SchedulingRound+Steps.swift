@@ -1,7 +1,6 @@
 import Objects
 import ReconcilerKit
 
-/// Converts a placement into writes.
 extension SchedulingRound {
   /// A preempting pod is nominated first, and its victims are evicted in a later plan. The capacity
   /// is thus reserved before it is freed, even across a scheduler failover.

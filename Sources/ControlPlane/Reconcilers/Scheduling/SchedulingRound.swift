@@ -18,7 +18,6 @@ struct SchedulingRound {
   private var volumes: VolumeBindingTracker
   private var devices: DeviceAllocationTracker
   var budgets: DisruptionBudgetTracker
-  /// The victims that this plan has chosen.
   private var victims: Set<StoreKey> = []
   /// The topology counts of the last signature. Equivalent pods are usually consecutive, and reuse
   /// them.

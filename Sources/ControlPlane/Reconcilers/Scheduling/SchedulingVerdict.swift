@@ -27,7 +27,6 @@ struct SchedulingVerdict: Equatable {
     case budget = "a PodDisruptionBudget protects the lower-priority pods"
   }
 
-  /// Runs the filters on every node.
   init(_ filters: NodeFilters, _ snapshot: SchedulerSnapshot, preemption: PreemptionFailure? = nil)
   {
     let pinned = filters.requirements.pinnedNode.flatMap { snapshot.nodeIndexes[$0] }

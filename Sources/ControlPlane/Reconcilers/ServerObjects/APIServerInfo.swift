@@ -9,7 +9,6 @@ public struct APIServerInfo: Equatable, Sendable {
   public var proxyCertificates = ""
   /// The allowed common names of those certificates. If empty, any name is allowed.
   public var proxyNames: [String] = []
-  /// The address of each API server.
   public var endpoints: [Endpoint] = []
 
   public struct Endpoint: Hashable, Sendable {

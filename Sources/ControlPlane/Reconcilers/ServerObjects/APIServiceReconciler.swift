@@ -29,7 +29,6 @@ public struct APIServiceReconciler: Reconciler {
     ("v1beta1", "metrics.k8s.io", 100, 100),
   ]
 
-  /// The APIService objects, in the order of `rows`.
   static let objects: [(key: ObjectKey, object: JSONObject)] = rows.map { row in
     let name = "\(row.version).\(row.group)"
     var service = APIRegistrationV1.APIService.empty

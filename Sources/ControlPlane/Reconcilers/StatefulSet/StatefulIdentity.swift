@@ -14,7 +14,6 @@ struct StatefulIdentity {
     ["apps.kubernetes.io/pod-index": "\(ordinal)", "statefulset.kubernetes.io/pod-name": podName]
   }
 
-  /// Returns the name of the claim that comes from one of the `volumeClaimTemplates`.
   func claimName(for template: CoreV1.PersistentVolumeClaim) -> String {
     "\(template.metadata.name)-\(podName)"
   }

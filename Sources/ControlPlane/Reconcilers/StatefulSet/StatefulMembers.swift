@@ -56,7 +56,6 @@ struct StatefulMembers {
 
   private func isCurrent(_ pod: SetPod) -> Bool { pod.object.revisionLabel == current.label }
 
-  /// The set's status (apps/v1 StatefulSetStatus).
   var status: JSONObject {
     let active = set.pods.filter { !$0.isTerminating }
     let ready = set.pods.count(where: \.isReady)

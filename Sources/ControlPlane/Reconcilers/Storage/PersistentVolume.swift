@@ -16,7 +16,6 @@ struct PersistentVolume {
   static let boundByControllerAnnotation = "pv.kubernetes.io/bound-by-controller"
   static let provisionerAnnotation = "pv.kubernetes.io/provisioned-by"
 
-  /// Returns nil for an object of another kind.
   init?(_ object: StoredObject?) {
     guard let object, let key = object.objectKey, key.kind == .persistentVolume else { return nil }
     self.object = object

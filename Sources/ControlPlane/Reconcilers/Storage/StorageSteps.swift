@@ -20,7 +20,6 @@ extension PlannedEvent {
 }
 
 extension Guard {
-  /// Requires that the object is unchanged, or absent if it is not in the view.
   static func unchangedOrAbsent(_ key: ObjectKey, in view: ClusterView) -> Guard {
     view[key].map(Guard.unchanged) ?? .absent(.object(key))
   }

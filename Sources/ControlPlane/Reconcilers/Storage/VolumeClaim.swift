@@ -13,7 +13,6 @@ struct VolumeClaim {
   static let selectedNodeAnnotation = "volume.kubernetes.io/selected-node"
   static let completedAnnotation = "pv.kubernetes.io/bind-completed"
 
-  /// Returns nil for an object of another kind.
   init?(_ object: StoredObject?) {
     guard let object, let key = object.objectKey, key.kind == .persistentVolumeClaim else {
       return nil
@@ -52,7 +51,6 @@ struct VolumeClaim {
     view[ObjectKey(.storageClass, name: className ?? "")].map(StorageClass.init)
   }
 
-  /// Returns whether the claim's class has the built-in provisioner.
   func isLocal(in view: ClusterView) -> Bool {
     storageClass(in: view)?.provisioner == LocalProvisioner.identity
   }

@@ -4,7 +4,6 @@ import ReconcilerKit
 /// The desired state of a volume on a node, and the node's response to it.
 struct VolumeOperation {
   let desiredKey: StoreKey
-  /// The stored entry with the desired state.
   let entry: StoredObject?
   let desired: DesiredVolumeState?
   /// Nil until the node has responded to this revision of the desired state.

@@ -2,7 +2,6 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Explains load balancers.
 extension Explainer {
   /// The suggested fixes, by the reason of the Service's condition.
   private static let balancerSuggestions = [
@@ -17,7 +16,6 @@ extension Explainer {
     "SyncLoadBalancerFailed": "fix that error; the provider is called again within five minutes",
   ]
 
-  /// Returns the problem that the Service's condition reports, if any.
   func reportedProblem(of service: LoadBalancerService) -> Explanation? {
     guard let state = service.conditions[LoadBalancerService.conditionType], state.status != "True"
     else { return nil }

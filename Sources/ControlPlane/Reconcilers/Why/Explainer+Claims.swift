@@ -3,7 +3,6 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Explains PersistentVolumeClaims.
 extension Explainer {
   /// `followsPods` is false if a pod's explanation led here, which prevents a cycle.
   func explain(claim: VolumeClaim, followsPods: Bool) -> Explanation {

@@ -5,7 +5,6 @@ import ObjectRules
 public import Objects
 public import ReconcilerKit
 
-/// Explains Ingresses.
 extension Explainer {
   /// Returns the prefixes of the node keys that the view needs to explain an Ingress.
   public static func nodePrefixes(for object: StoredObject, in view: ClusterView) -> [Bytes] {

@@ -3,7 +3,6 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Explains Jobs.
 extension Explainer {
   func explain(job: StoredObject) -> Explanation {
     let (spec, status) = (BatchV1.Job(job).spec, BatchV1.Job(job).status)

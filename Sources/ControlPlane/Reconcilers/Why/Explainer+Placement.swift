@@ -4,7 +4,6 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Explains unscheduled pods.
 extension Explainer {
   func placement(of pod: StoredObject) -> SchedulingDryRun {
     SchedulingDryRun(

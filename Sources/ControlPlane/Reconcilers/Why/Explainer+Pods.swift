@@ -3,7 +3,6 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Explains pods.
 extension Explainer {
   func explain(pod: StoredObject) -> Explanation {
     guard let info = pod.pod else { return Explanation("\(pod.title) cannot be read") }
@@ -21,7 +20,6 @@ extension Explainer {
     return explanation
   }
 
-  /// Returns whether the pod is ready and its node is responsive.
   func isServing(_ pod: StoredObject) -> Bool {
     guard let info = pod.pod, info.isReady, pod.isActivePod else { return false }
     return view[ObjectKey(.node, name: info.node)].map {

@@ -3,7 +3,6 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Explains Services.
 extension Explainer {
   func explain(service: StoredObject) -> Explanation {
     let spec = CoreV1.Service(service).spec

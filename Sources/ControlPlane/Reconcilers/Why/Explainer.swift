@@ -55,7 +55,6 @@ public struct Explainer {
     return (clusterWideKinds + defined).map { ($0, nil) } + near + kindSpecific
   }
 
-  /// Explains an object of any kind, including a healthy one.
   public func explain(_ object: StoredObject) -> Explanation {
     if object.meta.isBeingDeleted { return explainDeletion(of: object) }
     if let claim = VolumeClaim(object) { return explain(claim: claim, followsPods: true) }
@@ -80,7 +79,6 @@ public struct Explainer {
 
   // MARK: - Common causes
 
-  /// Explains that a reconciler is not running, or returns nil if it is.
   func missingReconciler(of reconciler: String, waitingSince: WallTime? = nil) -> Explanation? {
     guard !elected.contains(reconciler) else { return nil }
     let isScheduler = reconciler == scheduling.electionName
@@ -122,7 +120,6 @@ public struct Explainer {
       : Explanation("node/\(name) is not ready", clause(of: message))
   }
 
-  /// Explains the pressure conditions of a node; nil if it has none.
   private func pressure(on node: StoredObject) -> Explanation? {
     let conditions = CoreV1.Node(node).status.conditions
     let active = [

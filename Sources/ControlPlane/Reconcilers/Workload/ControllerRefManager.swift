@@ -81,7 +81,6 @@ extension StoredObject {
 }
 
 extension JSONObject {
-  /// Returns the object without its references to an owner.
   func without(owner uid: String) -> JSONObject {
     var object = AnyKind.Object(self)
     object.metadata.ownerReferences.removeAll { $0.uid == uid }

@@ -2,7 +2,6 @@ import JSON
 import Objects
 
 extension ObjectKey {
-  /// An object that has only this name and namespace.
   var emptyObject: JSONObject {
     AnyKind.Object { $0.metadata = .init { ($0.name, $0.namespace) = (name, namespace) } }.json
   }

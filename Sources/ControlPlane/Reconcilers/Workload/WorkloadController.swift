@@ -42,7 +42,6 @@ extension WorkloadController {
     ownerKeys(old: old, new: new, in: view)
   }
 
-  /// Returns the keys of the owners that a change affects.
   func ownerKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == kind { return [.object(key)] }
@@ -65,13 +64,11 @@ extension WorkloadController {
     owner(at: key, in: view).map { plan(for: $0, in: view, context: &context) } ?? .nothing
   }
 
-  /// Returns the owner for a key, if it exists.
   func owner(at key: WorkKey, in view: ClusterView) -> StoredObject? {
     guard case .key(.object(let key)) = key, key.kind == kind else { return nil }
     return view[key]
   }
 
-  /// Returns the owners whose selector matches an object.
   func owners(selecting object: StoredObject, in view: ClusterView) -> [StoredObject] {
     view.objects(kind, in: object.objectKey?.namespace ?? "", selecting: object.meta.labels)
       .filter { LabelSelector(ofWorkload: $0) != nil }

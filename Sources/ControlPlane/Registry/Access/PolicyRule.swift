@@ -39,7 +39,6 @@ public struct PolicyRule: Hashable, Sendable {
       paths: Self.strings(json["nonResourceURLs"]))
   }
 
-  /// The rules of a Role or ClusterRole, in their order.
   public static func rules(of role: JSONObject) -> [PolicyRule] {
     (role["rules"]?.array ?? []).map(PolicyRule.init)
   }

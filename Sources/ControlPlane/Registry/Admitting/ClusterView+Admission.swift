@@ -3,7 +3,6 @@ public import Objects
 public import ReconcilerKit
 import Schemas
 
-/// Lookups of kinds and their versions for admission.
 extension ClusterView {
   /// Returns all versions in which a resource is served. `matchPolicy: Equivalent` chooses among
   /// them.

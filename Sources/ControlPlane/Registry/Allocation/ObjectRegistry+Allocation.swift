@@ -183,7 +183,6 @@ struct ServiceAllocator {
     return []
   }
 
-  /// Returns the reason why a requested address cannot be allocated, if any.
   private func rejectionReason(of text: String, in networks: [IPRange]) -> String? {
     let address = IPAddress(literal: text)
     if let address, previous.addresses.contains(address.description) { return nil }
@@ -246,7 +245,6 @@ struct ServiceAllocator {
     return errors
   }
 
-  /// Returns the reason why a requested node port cannot be allocated, if any.
   private func rejectionReason(of port: Int64) -> String? {
     if previous.ports.contains(port) { return nil }
     guard ranges.nodePorts.contains(port) else {

@@ -12,7 +12,6 @@ public import Schemas
 public struct ManifestApply: Sendable {
   public let registry: ObjectRegistry
   public let mode: Mode
-  /// The field manager that owns the written fields.
   public let fieldManager: String
 
   public enum Mode: Equatable, Sendable {
@@ -236,7 +235,6 @@ public struct ManifestApply: Sendable {
 
   // MARK: - Merging
 
-  /// Merges with server-side apply.
   private static func applied(
     _ manifest: Manifest, to current: JSONObject?, by manager: FieldManager, force: Bool,
     at now: WallTime
@@ -253,7 +251,6 @@ public struct ManifestApply: Sendable {
     }
   }
 
-  /// Merges with kubectl's three-way merge, in the manifest's API version.
   private static func merged(
     _ manifest: Manifest, into current: JSONObject?
   ) throws(ManifestFailure) -> JSONObject {
@@ -312,7 +309,6 @@ extension JSONValue {
 /// The reason why a manifest was not applied.
 public enum ManifestFailure: Error, Equatable, Sendable {
   case rejected(Rejection)
-  /// Server-side apply failed.
   case notApplied(ApplyFailure)
 }
 

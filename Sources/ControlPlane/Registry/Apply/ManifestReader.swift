@@ -6,12 +6,10 @@ public import Schemas
 /// Parses YAML or JSON manifests, with any number of documents and lists per file. Continues after
 /// an invalid one, so that all problems are reported together.
 public struct ManifestReader: Sendable {
-  /// The default namespace for objects that specify none.
   public let namespace: String
   /// Whether the user specified the namespace. An object with another one is then rejected, as in
   /// kubectl.
   public let isNamespaceGiven: Bool
-  /// The API types that manifests may use.
   private let types: APITypes
   /// The parsed manifests, in input order.
   public private(set) var manifests: [Manifest] = []
@@ -232,7 +230,6 @@ public struct ManifestReader: Sendable {
 }
 
 extension JSONValue {
-  /// The name of the JSON type, for error messages.
   var type: String {
     switch self {
     case .null: "null"

@@ -97,7 +97,6 @@ struct ManifestText: Sendable {
     return nil
   }
 
-  /// The maximum number of lines of one value that are searched.
   private static let linesMax = 100
 
   private func lookalike(

@@ -9,7 +9,6 @@ public struct UnknownKind: Equatable, Sendable {
   public let name: String
   /// The problem for the first object of the kind, with a suggestion.
   public let first: ManifestProblem
-  /// The number of objects of the kind.
   public internal(set) var count = 1
 
   init(apiVersion: String, name: String, _ source: Manifest.Source) {

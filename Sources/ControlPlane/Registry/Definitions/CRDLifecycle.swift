@@ -18,10 +18,8 @@ public enum CRDLifecycle {
   /// Kubernetes records a definition's status under this field manager.
   public static let manager = "kube-apiserver"
 
-  /// One plan deletes at most this many objects.
   private static let deletionsPerPlanMax = 500
 
-  /// Plans the next write for the CRD with this name.
   public static func plan(_ name: String, in view: ClusterView, at now: WallTime) -> Plan {
     guard let object = view[ObjectKey(.customResourceDefinition, name: name)] else {
       return .nothing

@@ -3,7 +3,6 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// The registry's additional logic for custom objects.
 extension ObjectRegistry {
   /// Returns the intent with a kind that carries its CRD, and makes the Txn compare that CRD. No
   /// object is thus written with a replaced schema, or created once its CRD is being deleted.

@@ -36,7 +36,6 @@ struct PodSecurityChecks {
   /// Whether the standard exempts the pod from some controls, because it has a user namespace.
   var isRelaxedForUserNamespace: Bool { spec["hostUsers"] == false && standard.isAtLeast(35) }
 
-  /// Returns a field of a pod's or a container's `securityContext`.
   static func setting(_ path: [String], of holder: JSONValue) -> JSONValue? {
     path.reduce(holder["securityContext"]) { $0?[$1] }
   }
@@ -71,7 +70,6 @@ struct PodSecurityChecks {
     texts.map { "\"\($0)\"" }.joined(separator: ", ")
   }
 
-  /// Returns the distinct values as sorted strings.
   static func distinct(_ values: [JSONValue]) -> [String] {
     Set(values.map { $0.string ?? $0.text() }).sorted()
   }

@@ -33,7 +33,6 @@ struct SecurityLabels {
   private(set) var enforce = SecurityStandard()
   private(set) var audit = SecurityStandard()
   private(set) var warn = SecurityStandard()
-  /// The errors for labels with an invalid level or version.
   private(set) var errors: [FieldError] = []
 
   static let prefix = "pod-security.kubernetes.io/"

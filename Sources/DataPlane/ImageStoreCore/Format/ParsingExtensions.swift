@@ -5,7 +5,6 @@ import JSON
 // Extensions shared by the parsers of image names, documents and settings.
 
 extension StringProtocol where SubSequence == Substring {
-  /// The part before the first separator, and the part after it if there is a separator.
   func cut(at separator: Unicode.Scalar) -> (before: String, after: String?) {
     guard let (before, after) = split(atFirst: separator) else { return (String(self), nil) }
     return (String(before), String(after))

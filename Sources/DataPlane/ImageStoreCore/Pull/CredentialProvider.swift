@@ -55,7 +55,6 @@ public struct CredentialProvider: Sendable {
     }
   }
 
-  /// Whether an entry of `matchImages` matches the image.
   public func matches(_ image: ImageReference) -> Bool {
     patterns.contains { PullSecrets.key($0, matches: image.repository) }
   }

@@ -41,7 +41,6 @@ public struct PullPlan: Sendable {
     precondition(!routes.isEmpty, "every registry has an endpoint")
   }
 
-  /// The route to try now.
   public var route: Route { routes[0] }
 
   /// Advances to the next route that may succeed. If none is left, throws an error that lists the

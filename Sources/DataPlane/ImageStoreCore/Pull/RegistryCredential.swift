@@ -31,7 +31,6 @@ public enum RegistryCredential: Hashable, Sendable {
     }
   }
 
-  /// The value of an `Authorization` header field, if the credential is a password.
   var basic: String? {
     if case .password(let authorization) = self { authorization } else { nil }
   }
@@ -45,7 +44,6 @@ public enum RegistryCredential: Hashable, Sendable {
     }
   }
 
-  /// Whether the string can be sent as a token in a header field.
   static func isToken(_ text: String) -> Bool {
     !text.isEmpty && text.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
   }

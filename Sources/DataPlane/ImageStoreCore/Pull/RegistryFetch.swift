@@ -13,7 +13,6 @@ public struct RegistryFetch: Sendable {
   private let route: PullPlan.Route
   private let resource: Resource
   private let isHead: Bool
-  /// The URL of the resource at the endpoint.
   private let resourceURL: URL
   /// The URL that sent the last challenge, and the `Authorization` value that satisfies it.
   private var challengeURL: URL

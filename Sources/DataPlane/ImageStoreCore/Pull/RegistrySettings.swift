@@ -22,7 +22,6 @@ public struct RegistrySettings: Sendable {
   private var isMirrorsOnly = false
   private var clusterRegistry: URL?
 
-  /// The TLS settings for a server.
   public struct TLS: Hashable, Sendable {
     public var trustedFile: String?
     public var includesSystemRoots = true

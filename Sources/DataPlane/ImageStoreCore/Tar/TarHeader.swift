@@ -118,7 +118,6 @@ struct TarHeader {
 }
 
 extension Bytes {
-  /// The bytes before the first zero.
   var beforeZero: Bytes { prefix(firstOffset { $0 == 0 } ?? count) }
 
   /// The string before the first zero, with U+FFFD in place of invalid UTF-8.

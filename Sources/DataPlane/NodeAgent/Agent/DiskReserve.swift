@@ -10,7 +10,6 @@ struct DiskReserve {
 
   private static let bytes = 4 << 20
 
-  /// Reserves the space, unless it is already reserved.
   func allocate() {
     if Files.exists(path) { return }
     do throws(Errno) {

@@ -4,7 +4,6 @@ import ImageStore
 import Linux
 import NodeAgentCore
 
-/// Reports the node's status.
 extension NodeAgent {
   static let nodeReportInterval = Duration.seconds(60)
 

@@ -44,7 +44,6 @@ public final class NodeAgent {
   var parentCgroupSettings: [CgroupValues.Setting] = []
   private var onStopped: (() -> Void)?
 
-  /// The reason why an agent cannot start.
   public enum Failure: Error {
     /// Another agent is using the directory.
     case locked(String)

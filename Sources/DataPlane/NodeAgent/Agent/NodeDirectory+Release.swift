@@ -2,7 +2,6 @@ import Linux
 public import NodeAgentCore
 
 extension NodeDirectory {
-  /// The failures that occurred during `releaseHost`.
   public struct ReleaseResult {
     /// Failures that may have left a process or a mount behind, recorded only in the node's
     /// directory.

@@ -34,7 +34,6 @@ public struct NodeDirectory: Sendable {
   var leasePath: String { path + "/lease" }
   private var runtimePath: String { path + "/runtime" }
 
-  /// Whether an agent has ever used this directory.
   public var isUsed: Bool { Files.exists(podsPath) }
 
   /// The runtime of a new node. It does not depend on whether containers can start, because the

@@ -73,7 +73,6 @@ struct ArchiveDirectory: Sendable {
     }
   }
 
-  /// The directories of the deleted pods that have not been archived yet.
   func pendingDirectories() throws(Errno) -> [PodDirectory] {
     try pendingPods().map { directory(of: $0) }
   }

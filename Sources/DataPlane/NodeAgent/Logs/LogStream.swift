@@ -41,7 +41,6 @@ final class LogStream {
 
   func close() { reader = nil }
 
-  /// Returns the next part of the response.
   func next(_ locator: any PodLogLocator) -> Next {
     // Check the state before reading, so that all output of an exited container is read.
     let isRunning =

@@ -158,7 +158,6 @@ struct PodLogFiles {
     }
   }
 
-  /// Removes all logs of the pod.
   func remove() throws(Errno) {
     try Files.removeTree(pod.path + "/logs")
     guard let location = ownedLocation else { return }
@@ -192,7 +191,6 @@ struct PodLogFiles {
     }
   }
 
-  /// Lists a directory that might not exist.
   static func names(in directory: String) throws(Errno) -> [String] {
     try ignoringErrno(.notFound) { () throws(Errno) in try Files.list(directory) } ?? []
   }

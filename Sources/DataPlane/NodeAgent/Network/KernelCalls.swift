@@ -6,7 +6,6 @@ import NodeAgentCore
 // Shorthands for kernel requests that the pod network uses in several places.
 
 extension NetlinkSocket {
-  /// Opens a route netlink socket in the network namespace that is mounted at `namespace`.
   static func routes(in namespace: String) throws(Errno) -> NetlinkSocket {
     try Namespaces.within(network: namespace) { () throws(Errno) in try NetlinkSocket(.route) }
   }
@@ -20,7 +19,6 @@ extension NetlinkSocket {
 }
 
 extension Files {
-  /// Sets a sysctl under /proc/sys to 1.
   static func enableSysctl(_ path: String) throws(Errno) { try open(path, .write).write("1") }
 }
 

@@ -19,7 +19,6 @@ struct NFTable {
     }
   }
 
-  /// The path of `nft`.
   static func program() throws(HostFailure) -> String {
     guard let nft = Process.find("nft", path: SubprocessRun.searchPath) else {
       throw HostFailure("pod networking requires the nft program: install the nftables package")

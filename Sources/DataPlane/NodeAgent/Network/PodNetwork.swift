@@ -83,7 +83,6 @@ public final class PodNetwork: Sendable {
     }
   }
 
-  /// Returns the warnings that the node's DNS server has reported since the last call.
   func drainDNSWarnings() -> [PodEventRecord] {
     DNSBudgetReports(in: nodePath + "/dns").drain(resolvers: resolvers)
   }

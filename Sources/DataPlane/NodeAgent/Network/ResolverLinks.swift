@@ -12,7 +12,6 @@ public struct ResolverLinks: Sendable {
     path = nodeDirectory + "/resolvers"
   }
 
-  /// Returns nil for an address that no pod of this node has.
   public func pod(at address: IPAddress) -> PodName? {
     let fields = (try? Files.linkTarget("\(path)/\(address).pod"))?.split(byte: " ") ?? []
     guard fields.count == 3 else { return nil }

@@ -12,7 +12,6 @@ struct Cgroup: Sendable {
   /// The cgroup's path, relative to the root of a hierarchy.
   var name = ""
 
-  /// How long to wait for killed processes to exit.
   private static let killTimeout = Duration.seconds(5)
 
   /// The files to which a process writes to join the cgroup.
@@ -30,7 +29,6 @@ struct Cgroup: Sendable {
   /// Whether the group has a controller's file, such as `memory.max`.
   func has(_ file: String) -> Bool { path(of: file).map(Files.exists) ?? false }
 
-  /// The limits that are currently set.
   var values: CgroupValues {
     CgroupValues(quota: text(of: version.quotaFile), memory: text(of: version.memoryFile))
   }
@@ -61,7 +59,6 @@ struct Cgroup: Sendable {
     }
   }
 
-  /// The number of processes in the cgroup that the OOM killer has killed.
   var outOfMemoryKills: Int { Int(statValue("oom_kill", in: version.oomKillsFile)) }
 
   /// The memory that the kernel cannot reclaim by dropping the page cache. cgroup v2 only.

@@ -75,7 +75,6 @@ extension ContainerHost.Device {
     }
   }
 
-  /// Reads the host's device file for a requested device.
   init(_ request: ContainerEdits.DeviceNode) throws(HostFailure) {
     let path = try trying(to: "find the device \(request.hostPath)") { () throws(Errno) in
       let file = try Files.locate(

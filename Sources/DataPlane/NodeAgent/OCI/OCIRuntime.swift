@@ -43,7 +43,6 @@ public struct OCIRuntime: Sendable {
     }
   }
 
-  /// The absolute path of a runtime's program.
   static func path(of program: String) throws(HostFailure) -> String {
     guard let path = Process.find(program, path: searchPath) else {
       let isPackaged = [RuntimeHandlers.runc, RuntimeHandlers.crun].contains(program)

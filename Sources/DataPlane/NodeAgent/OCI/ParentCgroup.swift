@@ -118,7 +118,6 @@ struct ParentCgroup: Sendable {
 }
 
 extension CgroupHierarchy {
-  /// The mount in which a controller's limits are set.
   func mount(of controller: String) -> String? {
     mode == .v2 ? unifiedMount : controllerMounts[controller]
   }

@@ -46,7 +46,6 @@ struct PluginClient: Sendable {
     }
   }
 
-  /// Runs `start` on the loop, and waits for its result.
   func wait<Value: Sendable>(for start: @escaping @Sendable (@escaping (Value) -> Void) -> Void)
     throws(HostFailure) -> Value
   {

@@ -11,7 +11,6 @@ import Transport
 ///
 /// Use it only on the loop's thread.
 final class HollowPort: AgentPortDelegate {
-  /// Returns nil for a node that is not in this process.
   var usage: (_ node: String) -> NodeUsage? = { _ in nil }
   private(set) var address: SocketAddress
   private let configuration: AgentPortConfiguration

@@ -61,7 +61,6 @@ final class VolumeUploads {
     }
   }
 
-  /// Returns nil if the request is invalid.
   private func operation(_ action: String, volume: String, _ query: URLQuery, body: Bytes)
     -> Operation?
   {

@@ -45,7 +45,6 @@ struct HostResources {
     return AvailableResource(available: available << 10, capacity: total << 10)
   }
 
-  /// The maximum number of processes and threads on the host.
   static func pidCapacity() throws(Errno) -> Int64? {
     guard let idsMax = try HostInfo.readNumber("/proc/sys/kernel/pid_max"),
       let threadsMax = try HostInfo.readNumber("/proc/sys/kernel/threads-max")

@@ -26,7 +26,7 @@ public struct ShutdownFiles: Sendable {
     }
   }
 
-  /// Returns the active shutdown request. A request from before the last reboot is ignored.
+  /// Returns the active shutdown request, ignoring one from before the last reboot.
   public func activeRequest() throws(HostFailure) -> NodeShutdown? {
     guard let bytes = try read(requestPath) else { return nil }
     let boot = try trying(to: "read the boot ID", HostIdentity.bootID)

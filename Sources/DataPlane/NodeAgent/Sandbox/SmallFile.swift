@@ -5,7 +5,6 @@ import NodeAgentCore
 /// Reads and writes small state files that describe mounts, links and routes. They are written in
 /// place and never synced, because a power failure also removes what they describe.
 enum SmallFile {
-  /// Returns nil if the file does not exist.
   static func read(at path: String) throws(HostFailure) -> Bytes? {
     try trying(to: "read \(path)") { () throws(Errno) in
       try ignoringErrno(.notFound) { () throws(Errno) in try Files.read(path) }

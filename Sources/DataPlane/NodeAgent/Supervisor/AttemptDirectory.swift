@@ -11,7 +11,6 @@ struct AttemptDirectory {
   let pod: PodDirectory
   let container: String
 
-  /// Returns all attempt directories of a pod.
   static func all(in pod: PodDirectory) throws(Errno) -> [AttemptDirectory] {
     guard Files.exists(pod.attemptsPath) else { return [] }
     return try Files.list(pod.attemptsPath).map { AttemptDirectory(pod: pod, container: $0) }

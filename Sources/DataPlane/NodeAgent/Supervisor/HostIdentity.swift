@@ -4,12 +4,10 @@ public import NodeAgentCore
 
 /// Identifies the current boot of this host.
 public enum HostIdentity {
-  /// Returns the kernel's random boot ID.
   public static func bootID() throws(Errno) -> String { try Machine.bootID() }
 }
 
 extension ProcessIdentity {
-  /// The calling process.
   public static func current() throws(Errno) -> ProcessIdentity? {
     guard let status = try ProcessStatus.read(pid: Machine.processID) else { return nil }
     return ProcessIdentity(
@@ -25,7 +23,6 @@ extension ProcessIdentity {
   /// The PID, start time and boot ID as one line, for PID files.
   public var line: Bytes { Bytes("\(pid) \(startTicks) \(boot)\n") }
 
-  /// Parses a line in the format of `line`. Returns nil if it is invalid.
   public init?(line: Bytes) {
     let fields = line.text.split(whereSeparator: { $0 == " " || $0 == "\n" })
     guard fields.count == 3, let pid = Int32(fields[0]), pid > 1, let ticks = UInt64(fields[1])

@@ -15,7 +15,6 @@ extension PodDirectoryError {
 
 /// Replaces corrupt state files. Each is preserved as `<name>.damaged`.
 extension PodDirectory {
-  /// Reads a file, and returns nil if it is corrupt.
   static func unlessCorrupt<Value>(_ read: () throws(PodDirectoryError) -> Value?)
     throws(PodDirectoryError) -> Value?
   {

@@ -11,7 +11,6 @@ struct LocalFileSystem {
 
   private static let timeout = Duration.seconds(3600)
 
-  /// Returns nil for a path that pods use directly.
   init?(_ host: HostPath) {
     guard let settings = host.fileSystem else { return nil }
     (source, self.settings) = (host.path, settings)

@@ -24,7 +24,6 @@ struct LocalVolume {
     self.node = node.resolved
   }
 
-  /// Returns nil if the host path is not one of the node's volumes.
   init?(atPath path: String, of node: NodeDirectory) {
     guard let name = path.split(byte: "/").dropLast(2).last else { return nil }
     self.init(String(name), of: node)

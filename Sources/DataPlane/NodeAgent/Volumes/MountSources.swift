@@ -7,7 +7,6 @@ import NodeAgentCore
 /// Other containers may create links in a volume at any time. So the kernel resolves a subPath
 /// beneath its volume, and the result is bind-mounted at a path that no container can change.
 struct MountSources {
-  /// The directory of the pod's volumes.
   let volumes: String
   /// The directory in which this container's subPaths are bind-mounted.
   let bindDirectory: String

@@ -16,7 +16,6 @@ struct ProjectedDirectory {
 
   private static let current = "..data"
 
-  /// Returns the name of the directory's current version.
   static func version(at path: String) throws(Errno) -> String {
     let link = "\(path)/\(current)"
     return Files.exists(link) ? try Files.linkTarget(link) : "..0"

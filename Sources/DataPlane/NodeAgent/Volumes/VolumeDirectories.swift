@@ -171,7 +171,6 @@ struct VolumeDirectories: Sendable {
     ).prepare(mounts)
   }
 
-  /// Returns the device files for a container's block volumes.
   func deviceNodes(_ volumes: [VolumeMount]) -> [ContainerEdits.DeviceNode] {
     let directory = "\(NodeDirectory(containing: pod).resolved.podsPath)/\(pod.uid)/volumes"
     return volumes.map {

@@ -14,7 +14,6 @@ struct VolumeProgram {
     "mkfs.btrfs": "btrfs-progs", "cp": "coreutils", "find": "findutils",
   ]
 
-  /// Throws if the program is not installed.
   init(_ name: String) throws(HostFailure) {
     guard !name.contains(byte: "/"), let path = Process.find(name, path: SubprocessRun.searchPath)
     else {

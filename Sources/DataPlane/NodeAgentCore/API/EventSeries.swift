@@ -26,7 +26,6 @@ struct EventSeries {
     last = time
   }
 
-  /// Truncates a message, such as a probe's output, to the maximum length for an Event.
   static func truncated(_ message: String) -> String {
     guard message.utf8.count > messageBytesMax else { return message }
     var bytes = 0
@@ -37,7 +36,6 @@ struct EventSeries {
     return String(prefix) + "..."
   }
 
-  /// Returns the call that creates or updates the Event.
   func call(from node: String) -> APICall {
     let pod = podEvent.pod
     let count = JSONValue.number(JSONNumber(Int64(count)))

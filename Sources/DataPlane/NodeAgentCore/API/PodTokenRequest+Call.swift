@@ -2,7 +2,6 @@ public import Base
 import JSON
 
 extension PodTokenRequest {
-  /// The call that requests the token, which is bound to the pod.
   public var call: APICall {
     let owner: JSONValue = [
       "apiVersion": "v1", "kind": "Pod", "name": .string(pod.name), "uid": .string(pod.uid),
@@ -16,7 +15,6 @@ extension PodTokenRequest {
       at: APICall.path(in: pod.namespace, "serviceaccounts", account, "token"))
   }
 
-  /// Parses the API server's response to `call`.
   public func outcome(status: Int, body: Bytes) -> Result<IssuedToken, HostFailure> {
     guard let response = try? JSONValue(parsing: body) else {
       return .failure(failure("the API server returned status \(status) with invalid JSON"))

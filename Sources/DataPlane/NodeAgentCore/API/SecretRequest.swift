@@ -16,7 +16,6 @@ public struct SecretRequest: Sendable {
       contentType: "application/json", body: Bytes())
   }
 
-  /// Parses the API server's response to `call`, and returns the Secret's data.
   public func outcome(status: Int, body: Bytes) -> Result<[String: String], HostFailure> {
     let response = try? JSONValue(parsing: body)
     guard status == 200, let response else {

@@ -20,7 +20,6 @@ extension AgentCore {
     expandServiceLinks(of: uid, StoredPodSpec(revision: revision, value: value), &context)
   }
 
-  /// Handles the deletion of a pod's key.
   mutating func deletePod(_ uid: String, _ context: inout StepContext) {
     stopAwaitingServices(uid, &context)
     guard var spec = pods[uid]?.latestSpec, !spec.isKeyDeleted else { return }

@@ -39,7 +39,6 @@ extension AgentCore {
     perform(next, in: namespace, &context)
   }
 
-  /// The UIDs of the desired pods that wait for Services.
   var podsAwaitingServices: [String] { services.values.flatMap(\.waiting.keys) }
 
   /// Drops a pod's pending expansion, and closes a watch that no other pod has used.

@@ -37,7 +37,6 @@ extension AgentCore {
     }
   }
 
-  /// Starts the volume operations that are due.
   mutating func startVolumeOperations(_ context: inout StepContext) {
     for (name, operation) in volumes.startDue(now: context.now) {
       // A mount that has been requested could stage the volume again after its release.

@@ -28,13 +28,11 @@ public struct AgentCore: Core, Sendable {
     public var startReportDelay = Duration.seconds(1)
     /// The interval between health checks of a local volume; nil for none.
     public var volumeCheckInterval: Duration?
-    /// The maximum number of concurrent report writes.
     public var writesMax = 16
     /// The maximum number of new pods whose containers start concurrently; at least 1.
     public var startsMax = Int.max
     /// Whether the runtime only simulates containers, so that pods need no command.
     public var isHollow = false
-    /// The default runtime class, for pods that do not specify one.
     public var runtime = RuntimeClass.process
     /// Whether pods other than static ones may run as host processes.
     public var allowsHostProcesses = true
@@ -105,7 +103,6 @@ public struct AgentCore: Core, Sendable {
     case stopped
   }
 
-  /// The state that the previous agent left on the node.
   public struct RecoveredState: Hashable, Sendable {
     public var lease: Int64?
     public var pods: [StoredPod]
@@ -127,7 +124,6 @@ public struct AgentCore: Core, Sendable {
     case completed
   }
 
-  /// The current time and the collected effects of one step.
   struct StepContext {
     let moment: Moment
     var now: Instant { moment.instant }

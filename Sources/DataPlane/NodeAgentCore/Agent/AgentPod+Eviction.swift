@@ -5,7 +5,6 @@ extension AgentPod {
   /// How long after its grace period the node still waits for a pod to terminate.
   private static let terminationTimeout = Duration.seconds(30)
 
-  /// The termination settings if the node is terminating the pod, or else nil.
   var disruption: DisruptionSettings? { (eviction ?? desiredState?.failure)?.disruption }
 
   /// Whether no container runs or will run, and the host has released all of the pod's resources

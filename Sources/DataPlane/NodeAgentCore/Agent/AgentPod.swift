@@ -3,7 +3,7 @@ import JSON
 import Objects
 
 /// The agent's state for one pod. It has three main parts: the pod object from the store
-/// (`desired`), the container state that the supervisor should reach (`desiredState`), and the
+/// (`storedSpec`), the container state that the supervisor should reach (`desiredState`), and the
 /// state that the supervisor reports (`observedState`). These are persisted on the node; everything
 /// else is rebuilt after a restart.
 ///
@@ -27,7 +27,6 @@ struct AgentPod: Sendable {
   /// The node's labels at the time when the pod was bound, or nil if they are unknown.
   private(set) var nodeLabels: [String: String]?
   private var runtime = RuntimeClass.process
-  /// The ConfigMaps and Secrets that the pod reads.
   private var sourceKeys: Set<ObjectKey> = []
   /// The contents of the pod's ConfigMaps and Secrets; nil until all of them have been read.
   private(set) var sources: SourceContents? = SourceContents()
@@ -58,7 +57,6 @@ struct AgentPod: Sendable {
   /// Set while the containers are stopped for a node shutdown, to be restarted when the node starts
   /// again.
   private(set) var suspension: DisruptionSettings?
-  /// The events that the next planning pass records.
   var pendingEvents: [EventMessage] = []
 
   init(uid: String) {
@@ -81,7 +79,6 @@ struct AgentPod: Sendable {
     return sources == nil && runtime == .process
   }
 
-  /// The ConfigMaps and Secrets that must be watched for the pod.
   var watchedSources: Set<ObjectKey> {
     let isFinished =
       storedSpec?.isKeyDeleted == true
@@ -462,7 +459,6 @@ struct AgentPod: Sendable {
     return view
   }
 
-  /// Returns the input for the pod's probes, or nil if the pod's spec is invalid.
   func probeTarget(host: String) -> PodHealth.Target? {
     pod.map {
       PodHealth.Target(

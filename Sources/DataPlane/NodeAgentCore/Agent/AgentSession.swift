@@ -9,7 +9,6 @@ import Informers
 ///          ^   \-----> grantingLease ----/   |             |
 ///          \-------- held by another agent --/-- key lost -/
 struct AgentSession: Sendable {
-  /// The lease to which the node's heartbeat key is or will be attached.
   var lease: Int64?
   var heartbeat = Heartbeat.disconnected(until: nil)
   /// Watches the desired state; nil without a heartbeat.
@@ -58,7 +57,6 @@ struct AgentSession: Sendable {
   /// Whether reports may be written, which requires that this session has listed the existing keys.
   var canWrite: Bool { informer?.isListed ?? false }
 
-  /// The times at which the session needs a tick.
   var dueTimes: [Instant] {
     var times: [Instant] = []
     switch heartbeat {

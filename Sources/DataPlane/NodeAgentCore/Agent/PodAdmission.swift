@@ -103,7 +103,6 @@ extension AgentCore {
     return [configuration.address] + (second ?? [])
   }
 
-  /// The node's settings for decoding pods.
   var decodingContext: PodDecodingContext {
     var decodingContext = PodDecodingContext()
     decodingContext.isHollow = configuration.isHollow
@@ -144,7 +143,6 @@ extension AgentCore {
     return nil
   }
 
-  /// Returns an admission check that counts all pods except the given one.
   func admission(excluding uid: String) -> PodAdmission {
     var admission = PodAdmission(node: configuration.node, nodeInfo: nodeInfo)
     for (other, pod) in pods where other != uid && pod.holdsResources {

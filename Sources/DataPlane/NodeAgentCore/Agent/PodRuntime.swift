@@ -27,7 +27,6 @@ public struct ContainerCall: Hashable, Sendable {
   /// directory.
   public var spec: ContainerSpec
   public var attempt: Int
-  /// The container's main process.
   public var process: ProcessIdentity
   public var purpose: Purpose
   public var action: ContainerAction

@@ -75,7 +75,6 @@ struct ReportQueue: Sendable {
     for key in Set(seen.keys).union(desired.keys).union(due.keys) { schedule(key, by: now) }
   }
 
-  /// When the next write is due, or nil if there is nothing to write.
   var nextDue: Instant? {
     due.min { $0.value < $1.value }?.value
   }

@@ -31,7 +31,6 @@ struct StartQueue: Sendable {
     }
   }
 
-  /// Frees a pod's slot, or removes the pod from the queue.
   mutating func remove(_ uid: String) {
     if slots.removeValue(forKey: uid) == nil { waiting.removeAll { $0 == uid } }
   }

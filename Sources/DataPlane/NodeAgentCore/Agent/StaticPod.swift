@@ -9,7 +9,6 @@ public struct StaticPod: Hashable, Sendable {
   /// The pod in the format of a desired pod in the store.
   let value: Bytes
 
-  /// The reason why a file is not a valid static pod manifest.
   public struct ManifestError: Error, Hashable, Sendable {
     public let message: String
   }
@@ -42,7 +41,6 @@ public struct StaticPod: Hashable, Sendable {
     (self.uid, value) = (uid, desired.json.bytes)
   }
 
-  /// Whether a UID belongs to a static pod, as opposed to one from the control plane.
   static func isStatic(_ uid: String) -> Bool { uid.hasPrefix(prefix) }
 
   /// Whether two UIDs belong to versions of the same pod.

@@ -62,7 +62,6 @@ public struct DevicePlugin: Sendable {
       request: PluginMessage([1: .message(PluginMessage([1: .strings(ids)]))]))
   }
 
-  /// Returns nil if the plugin needs no call before a container starts.
   public func preStartCall(_ ids: [String]) -> PluginCall? {
     guard requiresPreStart else { return nil }
     return PluginCall(

@@ -14,7 +14,6 @@ public struct HollowHost: Sendable {
     public init() {}
   }
 
-  /// The simulated host resources of one pod.
   public struct PodHostResources: Equatable, Sendable {
     public var sandbox: Sandbox?
     public var address: String?
@@ -34,7 +33,6 @@ public struct HollowHost: Sendable {
     random = PRNG(seed: seed)
   }
 
-  /// When the next response is due, or nil if none is pending.
   var nextDue: Instant? { responses.lazy.map(\.due).min() }
 
   mutating func perform(_ command: PrerequisiteCommand, for uid: String, at moment: Moment) {
@@ -111,7 +109,6 @@ public struct HollowHost: Sendable {
     return .done
   }
 
-  /// Removes and returns the responses that are due.
   mutating func responses(by now: Instant) -> [AgentCore.Event] {
     defer { responses.removeAll { $0.due <= now } }
     return responses.filter { $0.due <= now }.map(\.event)

@@ -81,12 +81,10 @@ public struct HollowNode: Core, Sendable {
   /// The sorted UIDs of the pods on the node's disk.
   public var podUIDs: [String] { disk.keys.sorted() }
 
-  /// Returns a pod's last saved desired state, if any.
   public func desiredState(_ uid: String) -> DesiredPodState? { disk[uid]?.desiredState }
 
   public var isAgentRunning: Bool { agent != nil }
 
-  /// Returns a pod's saved spec, if any.
   public func spec(_ uid: String) -> StoredPodSpec? { disk[uid]?.spec }
 
   public mutating func step(
@@ -149,7 +147,6 @@ public struct HollowNode: Core, Sendable {
     (shutdown, shutdownProgress) = (nil, nil)
   }
 
-  /// Kills a pod's supervisor.
   public mutating func killSupervisor(
     of uid: String, at moment: Moment, into effects: inout [Effect]
   ) {

@@ -3,7 +3,6 @@ import Base
 /// A hollow runtime's state for one pod: its supervisor, its files and its processes.
 struct HollowPod: Sendable {
   var supervision: PodSupervision?
-  /// The last saved observed state.
   var observedState: ObservedPodState?
   /// The init containers that must complete before the others start.
   var runToCompletionContainers: Set<String> = []

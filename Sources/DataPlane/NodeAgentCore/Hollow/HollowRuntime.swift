@@ -26,7 +26,6 @@ public struct HollowRuntime: Sendable {
     public init() {}
   }
 
-  /// A running simulated container.
   public struct RunningContainer: Hashable, Sendable {
     public let uid: String
     public let container: String
@@ -105,7 +104,6 @@ public struct HollowRuntime: Sendable {
     pods[uid]?.processes.keys.sorted() ?? []
   }
 
-  /// When the next scheduled event is due, or nil if there is none.
   public var nextDue: Instant? { schedule.first?.due }
 
   // MARK: - Commands

@@ -119,7 +119,6 @@ struct PodPlanBuilder {
     return true
   }
 
-  /// Returns the containers that may run now.
   private func runnableContainers(_ pod: Pod, isFinished: Bool) -> [ContainerSpec] {
     // A finished container pod has lost its sandbox, so an image change does not restart it.
     if isFinished, pod.setup != nil { return [] }

@@ -29,7 +29,6 @@ public struct PodPlanner: Sendable {
     case invalid(PodError, isDeleted: Bool)
   }
 
-  /// All inputs of a plan.
   public struct View: Equatable, Sendable {
     public var intent: Intent
     /// The last saved desired state; nil before the first.
@@ -97,13 +96,11 @@ public struct PodPlanner: Sendable {
     public var failing: Set<String> = []
     /// The grace period in seconds of each failed probe that specifies its own.
     public var probeGracePeriods: [String: Int] = [:]
-    /// The state of each preStop hook.
     public var preStops: [String: PreStopState] = [:]
 
     public init() {}
   }
 
-  /// The progress of a container's preStop hook.
   public enum PreStopState: Equatable, Sendable {
     case pending
     case running(since: Instant)

@@ -32,7 +32,6 @@ struct PodProgress {
     }
   }
 
-  /// Returns a container's exit if it will not be restarted, or else nil.
   private func finalExit(of container: String, rules: RestartRules) -> ContainerExit? {
     guard let desired = desiredState?[container], case .exited(let exit) = phase(of: desired) else {
       return nil
@@ -64,7 +63,6 @@ struct PodProgress {
     return allExited || hasInitFailed(pod)
   }
 
-  /// Whether an init container has failed and will not be restarted.
   func hasInitFailed(_ pod: Pod) -> Bool {
     pod.initContainers.contains { spec in
       !pod.isSidecar(spec.name)

@@ -20,7 +20,6 @@ public struct CRILogDecoder: Sendable {
     bytesLeft = options.limitBytes
   }
 
-  /// Whether the byte limit has been reached.
   public var isDone: Bool { bytesLeft == 0 }
 
   /// Appends bytes from the file, and writes the text of every complete line to `output`.

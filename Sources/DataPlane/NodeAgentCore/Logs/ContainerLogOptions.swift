@@ -17,7 +17,6 @@ public struct ContainerLogOptions: Equatable, Sendable {
 
   public init() {}
 
-  /// The error for an invalid query parameter.
   public struct InvalidParameter: Error, Equatable, Sendable {
     public let parameter: String
   }

@@ -28,7 +28,6 @@ public struct PodLogInfo: Equatable, Sendable {
     case badRequest(String)
   }
 
-  /// Returns the number of the attempt whose log is requested.
   public func attempt(
     _ container: String, previous: Bool, of pod: String
   ) throws(LookupError) -> Int {

@@ -39,7 +39,6 @@ public struct ProbeCounts: Sendable {
 
   public mutating func remove(pod uid: String) { pods[uid] = nil }
 
-  /// The text of `/metrics/probes`.
   public var metricsText: String {
     var rows: [MetricsWriter.Row<Int>] = []
     for (uid, pod) in pods.sorted(by: { $0.key < $1.key }) {

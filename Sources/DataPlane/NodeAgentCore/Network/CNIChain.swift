@@ -20,7 +20,6 @@ public struct CNIChain: Equatable, Sendable {
     case status = "STATUS"
     case collectGarbage = "GC"
 
-    /// Whether this version of the specification defines the operation.
     func exists(in version: String) -> Bool {
       switch self {
       case .add, .delete: true
@@ -71,7 +70,6 @@ public struct CNIChain: Equatable, Sendable {
     }
   }
 
-  /// Selects the configuration file to use among the files of a directory.
   public static func chosenFile(among names: [String]) -> String? {
     names.filter { [".conflist", ".conf", ".json"].contains(where: $0.hasSuffix) }.min()
   }
@@ -122,7 +120,6 @@ public struct CNIChain: Equatable, Sendable {
     searchPath = settings.cniProgramDirectories.joined(separator: ":")
   }
 
-  /// Whether a plugin receives the pod's bandwidth limits.
   var limitsBandwidth: Bool {
     plugins.contains { $0.configuration["runtimeConfig"]?["bandwidth"] != nil }
   }

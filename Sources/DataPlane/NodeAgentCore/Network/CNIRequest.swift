@@ -64,7 +64,6 @@ public struct CNIRequest: Sendable {
   public static let pluginType = "keelson"
   private static let versions = ["0.3.0", "0.3.1", "0.4.0", "1.0.0", "1.1.0"]
 
-  /// Returns the response to VERSION.
   public static func versionResponse(to input: Bytes) -> Bytes {
     let value: JSONValue = [
       "cniVersion": version(in: input),

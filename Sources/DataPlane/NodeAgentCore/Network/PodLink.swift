@@ -100,7 +100,6 @@ public struct PodLink: Equatable, Sendable {
     }
   }
 
-  /// Returns nil for a port that is not open in this family.
   private static func match(_ port: PortMapping, _ family: IPFamily) -> String? {
     let match = "\(port.transport.rawValue) dport \(port.hostPort)"
     if port.hostAddress.isEmpty { return match }

@@ -19,7 +19,6 @@ public struct CgroupValues: Equatable, Sendable {
   private static let sharesRange: ClosedRange<Int64> = 2...262_144
   private static let quotaRange: ClosedRange<Int64> = 1000...(1 << 44) - 1
 
-  /// The value for one cgroup file.
   public struct Setting: Equatable, Sendable {
     public let file: String
     public let text: String
@@ -93,7 +92,6 @@ public struct CgroupValues: Equatable, Sendable {
     return settings + [weight(version), quota(version)]
   }
 
-  /// The setting for the CPU request.
   func weight(_ version: CgroupVersion) -> Setting {
     switch version {
     case .v1: Setting("cpu.shares", "\(shares)")

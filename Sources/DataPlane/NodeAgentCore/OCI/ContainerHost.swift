@@ -15,7 +15,6 @@ public struct ContainerHost: Sendable {
   /// The devices under /dev, which a privileged container gets.
   public var devices: [Device] = []
 
-  /// A device file.
   public struct Device: Sendable {
     public let path: String
     let json: JSONValue

@@ -92,7 +92,6 @@ private struct ContainersInStartOrder {
   }
 }
 
-/// Adds two numbers, saturating at the maximum.
 private func sum(_ left: Int64, _ right: Int64) -> Int64 {
   let (sum, overflow) = left.addingReportingOverflow(right)
   return overflow ? .max : sum

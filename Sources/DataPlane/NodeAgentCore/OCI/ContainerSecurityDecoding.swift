@@ -104,8 +104,7 @@ extension PodReader {
     return choice == defaultValue
   }
 
-  /// As in containerd, `ALL` is applied before individual names, and `removeContainers` after
-  /// `add`.
+  /// As in containerd, `ALL` is applied before individual names, and `drop` after `add`.
   fileprivate func capabilities() throws(PodError) -> Capabilities {
     let (added, dropped) = (try capabilityList("add"), try capabilityList("drop"))
     let start: Capabilities = dropped.hasAll ? [] : added.hasAll ? .all : .containerDefault

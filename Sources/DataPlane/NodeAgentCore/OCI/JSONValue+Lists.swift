@@ -8,7 +8,6 @@ extension JSONValue {
 
   static func strings(_ texts: [String]) -> JSONValue { .array(texts.map { .string($0) }) }
 
-  /// Returns an object of the members that are not nil, in order.
   static func compactObject(_ members: KeyValuePairs<String, JSONValue?>) -> JSONValue {
     var object = JSONObject()
     for (name, value) in members { object[name] = value }

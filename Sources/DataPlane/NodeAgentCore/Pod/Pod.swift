@@ -65,10 +65,8 @@ public struct Pod: Equatable, Sendable {
 
   public func isSidecar(_ container: String) -> Bool { traits[container]?.isSidecar == true }
 
-  /// The names of the sidecar containers, in order.
   public var sidecars: [String] { initContainers.map(\.name).filter(isSidecar) }
 
-  /// Returns the conditions under which a container is restarted while the pod runs.
   func restartRules(of container: String) -> RestartRules {
     if ephemeralContainers.contains(where: { $0.name == container }) {
       return RestartRules(policy: .never)
@@ -82,13 +80,11 @@ public struct Pod: Equatable, Sendable {
     return RestartRules(policy: policy, rules: traits[container]?.restartRules ?? [])
   }
 
-  /// The values of `spec.restartPolicy`.
   public enum RestartPolicy: String, Sendable {
     case always = "Always"
     case onFailure = "OnFailure"
     case never = "Never"
 
-    /// Whether a container is restarted after this exit.
     func restarts(after exit: ContainerExit) -> Bool {
       switch self {
       case .always: true

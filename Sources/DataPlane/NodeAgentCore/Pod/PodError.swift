@@ -14,7 +14,6 @@ public indirect enum PodError: Error, Equatable, Sendable {
 
   public var message: String { message(of: .process) }
 
-  /// Returns the message for a pod of this runtime class.
   func message(of runtime: RuntimeClass) -> String {
     switch self {
     case .notJSON(let text): "invalid JSON: \(text)"

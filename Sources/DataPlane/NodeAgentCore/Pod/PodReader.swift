@@ -49,7 +49,6 @@ extension PodReader {
     }
   }
 
-  /// Reads a case of an enumeration.
   func enumCase<Case: RawRepresentable<String>>() throws(PodError) -> Case? {
     guard let text = try text() else { return nil }
     if let enumCase = Case(rawValue: text) { return enumCase }

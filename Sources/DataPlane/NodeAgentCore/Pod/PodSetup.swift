@@ -70,7 +70,6 @@ final class PodSetup: Sendable {
     !template.deviceCounts.isEmpty || hasResourceClaims
   }
 
-  /// Returns nil for a container that needs no devices.
   func deviceRequest(of template: ContainerTemplate) -> DeviceRequest? {
     guard needsDevices(template) else { return nil }
     let precedingContainers = CoreV1.Pod(value: podObject).spec.initContainers.prefix {

@@ -35,7 +35,6 @@ struct VariableExpansion {
     values[name] = value
   }
 
-  /// Keeps only the last definition of each name.
   mutating func removeDuplicates() {
     var seen: Set<String> = []
     variables = variables.reversed().filter { seen.insert($0.name).inserted }.reversed()

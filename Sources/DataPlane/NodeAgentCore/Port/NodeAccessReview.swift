@@ -6,7 +6,6 @@ public struct NodeAccessReview: Equatable, Sendable {
   public let call: APICall
   private let isTokenReview: Bool
 
-  /// The decision of an API server.
   public struct Result: Equatable, Sendable {
     let kind: Kind
     /// The authentication/v1 UserInfo of an authenticated token.

@@ -60,7 +60,6 @@ struct HostPrerequisites: Sendable {
     }
   }
 
-  /// Starts the next step of the teardown.
   mutating func remove(_ context: inout PrerequisiteContext) {
     guard currentStep == nil else { return }
     if phase == .provisioned {

@@ -19,7 +19,6 @@ struct MountPrerequisite: Sendable {
   /// The kubelet's period for volume statistics, and for syncing a pod.
   private static let interval = Duration.seconds(60)
 
-  /// Returns the reason why the volume is not mounted, if one is known.
   func problem(of request: MountRequest) -> String? {
     if isMounted { return nil }
     guard attachmentWarningAt != nil else { return retries.cause }

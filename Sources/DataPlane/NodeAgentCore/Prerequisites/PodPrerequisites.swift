@@ -48,7 +48,6 @@ struct PodPrerequisites: Sendable {
 
   private var awaitsMounts: Bool { mounts.values.contains { !$0.state.isMounted } }
 
-  /// Returns whether the node is mounting a CSI volume for the pod.
   func isMounting(_ attachment: String) -> Bool {
     mounts.values.contains { $0.state.isMounting && $0.request.csi?.attachment == attachment }
   }
@@ -128,7 +127,6 @@ struct PodPrerequisites: Sendable {
     return layers.count == required.count ? layers : nil
   }
 
-  /// The reason why the image of a volume is not present.
   var volumeImageWaitingReason: WaitingReason? {
     images.filter { $0.key.hasPrefix(bytes: Self.volumePrefix) }.sorted { $0.key < $1.key }
       .compactMap(\.value.waitingReason).first

@@ -1,7 +1,7 @@
 import Base
 
 /// A request that the host reclaim what it can of a resource without evicting a pod, and then
-/// measure the pods and the node. The result is `AgentCore.Event.handleUsageScan`.
+/// measure the pods and the node. The result is `AgentCore.Event.usageScanned`.
 public struct UsageScan: Hashable, Sendable {
   public let signal: PressureSignal
   /// The container names of each evictable pod, by pod UID.

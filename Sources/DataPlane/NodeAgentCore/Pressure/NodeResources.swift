@@ -12,7 +12,6 @@ public struct NodeResources: Equatable, Sendable {
   /// Whether the user set a PID limit or reservation, which the node must then enforce.
   public var requiresPIDLimits = false
 
-  /// A resource that can be reserved.
   public enum Resource: String, CaseIterable, Sendable {
     case cpu
     case memory

@@ -5,7 +5,6 @@ public struct CommandResult: Sendable {
   private let command: String
   private var output: [UInt8] = []
 
-  /// The maximum amount of output that is kept.
   public static let outputBytesMax = 10 << 10
 
   public init(of arguments: [String]) {

@@ -48,7 +48,6 @@ struct PodHealth: Sendable {
     }
   }
 
-  /// Returns the probe and hook state for the planner.
   func results(of pod: Pod?) -> PodPlanner.Health {
     var health = PodPlanner.Health()
     for (name, state) in containers {
@@ -163,12 +162,10 @@ struct PodHealth: Sendable {
 
   // MARK: - Agent restart
 
-  /// Adopts the containers from a previous agent.
   mutating func adopt(now: Instant) {
     for name in containers.keys { containers[name]?.adopt(now: now) }
   }
 
-  /// Whether an adopted container has a probe without a result.
   var hasUnknownProbeResult: Bool { containers.values.contains(where: \.hasUnknownProbeResult) }
 
   /// Restores the probe results of an earlier agent process from its report.

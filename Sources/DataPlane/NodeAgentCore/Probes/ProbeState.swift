@@ -33,7 +33,6 @@ struct ProbeState: Equatable, Sendable {
 
   mutating func adopt() { isAdopted = true }
 
-  /// Assumes success, unless the probe already has a result.
   mutating func assumeSuccess() { result = result ?? true }
 
   mutating func markStarted() { due = nil }

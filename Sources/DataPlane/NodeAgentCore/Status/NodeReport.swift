@@ -62,7 +62,6 @@ public struct NodeReport: Hashable, Sendable {
     let time: WallTime
   }
 
-  /// An image on the node (core/v1 ContainerImage).
   public struct Image: Hashable, Sendable {
     public var names: [String]
     public var sizeBytes: Int64
@@ -108,7 +107,6 @@ public struct NodeReport: Hashable, Sendable {
 
   private static let sharedByProcesses = ["filesystem", "network", "ports", "processes", "users"]
 
-  /// The members `capacity` and `allocatable` of the status.
   private var resources: [JSONObject.Member] {
     var amounts = JSONObject([
       .init(name: "cpu", value: .string("\(hostInfo.processors)")),
@@ -285,7 +283,6 @@ public struct HostInfo: Hashable, Sendable {
   public var system: String
   /// The architecture as named by Go and Kubernetes: `amd64` or `arm64`.
   public var architecture: String
-  /// The kernel's random boot ID.
   public var boot: String
   /// The runtime version in the format of `nodeInfo`, such as `process://1`.
   public var runtimeVersion: String
@@ -309,7 +306,6 @@ public struct HostInfo: Hashable, Sendable {
     runtimeVersion = ""
   }
 
-  /// core/v1 NodeSystemInfo.
   var json: JSONValue {
     [
       "kernelVersion": .string(kernel), "osImage": .string(system), "operatingSystem": "linux",

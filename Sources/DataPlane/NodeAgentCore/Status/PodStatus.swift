@@ -15,7 +15,6 @@ public struct PodStatus: Equatable, Sendable {
   public var containers: [ContainerStatus]
   public var ephemeralContainers: [ContainerStatus] = []
 
-  /// core/v1 PodPhase.
   public enum Phase: String, Sendable {
     case pending = "Pending"
     case running = "Running"

@@ -43,7 +43,6 @@ public struct PodReport: Equatable, Sendable {
 }
 
 extension PodStatus {
-  /// core/v1 PodStatus.
   public var json: JSONValue {
     var object = JSONObject()
     object["phase"] = .string(phase.rawValue)
@@ -143,7 +142,6 @@ extension ResourceLimits {
 }
 
 extension ContainerExit {
-  /// core/v1 ContainerStateTerminated.
   fileprivate var json: JSONValue {
     var object = JSONObject()
     object["exitCode"] = .number(JSONNumber(Int64(code)))

@@ -26,7 +26,6 @@ public struct DesiredPodState: Hashable, Sendable {
   /// The limit on the pod's processes and threads, applied when a container starts.
   public var pidsMax: Int64?
 
-  /// The QoS class that determines the containers' OOM scores.
   public var oomQoSClass: PodResources.QoSClass { oomOverride ?? resources.qosClass }
 
   public init(generation: Int64, containers: [DesiredContainerState], isReleased: Bool = false) {
@@ -145,7 +144,6 @@ public struct ObservedContainerState: Hashable, Sendable {
     self.previous = previous
   }
 
-  /// The running process, or nil if the last attempt has exited.
   public var running: RunningProcess? {
     if case .running(let process) = state { process } else { nil }
   }
@@ -215,7 +213,6 @@ public struct ContainerExit: Hashable, Sendable {
     case nodeShutdown = "NodeShutdown"
   }
 
-  /// Whether the container did not complete successfully.
   public var isFailure: Bool { code != 0 || reason == .nodeShutdown }
 
   public init(

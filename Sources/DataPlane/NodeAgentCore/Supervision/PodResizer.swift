@@ -16,7 +16,6 @@ struct PodResizer: Sendable {
   /// A limit below the current memory usage is rejected, but may succeed later.
   private static let retryDelay = Duration.seconds(5)
 
-  /// Returns the effect that is due now, if any.
   mutating func plan(
     _ desiredState: DesiredPodState, _ observedState: ObservedPodState, now: Instant
   ) -> PodSupervision.Effect? {

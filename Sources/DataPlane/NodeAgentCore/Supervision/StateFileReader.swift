@@ -40,7 +40,6 @@ extension StateFileReader {
     try required().list().map { id throws(PodFileError) in try id.integer() }
   }
 
-  /// Reads a case of an enumeration.
   func enumCase<Case: RawRepresentable<String>>() throws(PodFileError) -> Case {
     try read("a known value") { $0.string.flatMap(Case.init(rawValue:)) }
   }

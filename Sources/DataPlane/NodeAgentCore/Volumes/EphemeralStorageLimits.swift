@@ -26,7 +26,6 @@ public struct EphemeralStorageLimits: Hashable, Sendable {
 
   public init() {}
 
-  /// Whether a container has an `ephemeral-storage` limit.
   var hasTotalLimit: Bool { total != nil }
 
   init(_ spec: PodReader) throws(PodError) {

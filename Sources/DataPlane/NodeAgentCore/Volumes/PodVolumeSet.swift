@@ -92,7 +92,6 @@ struct PodVolumeSet: Equatable, Sendable {
   /// The name of each volume's PersistentVolumeClaim, by volume name.
   var claimNames: [String: String] { volumes.reduce(into: [:]) { $0[$1.name] = $1.claim } }
 
-  /// Decodes the volumes of a desired pod.
   init(_ pod: JSONValue, name: PodName) throws(PodError) {
     let spec = PodReader(pod["spec"], path: "spec")
     let readers = try spec["volumes"].list(atMost: Self.countMax)

@@ -69,7 +69,6 @@ struct BIRD: Sendable {
     try Files.setOwner(socket, user: 0, group: 0)
   }
 
-  /// Sends a command to the control socket, and returns the response.
   private func request(_ command: String) throws -> String {
     let connection = try Socket.connect(toPath: socket)
     var response = ""

@@ -20,7 +20,6 @@ public struct DNSSettings: Sendable {
   public var directory: String?
   /// The directories that contain each pod's resolv.conf, in a file named after the pod's IP.
   public var resolverDirectories: [String] = []
-  /// Returns the namespace of the pod that has an address.
   public var namespace: @Sendable (IPAddress) -> String? = { _ in nil }
   /// Reports a pod whose namespace has exceeded its budget.
   public var reportExcess: @Sendable (IPAddress) throws(Errno) -> Void = { _ in }

@@ -69,7 +69,6 @@ struct HAProxy: Sendable {
     return try run(["-c", "-f", "trial.cfg"]) == nil
   }
 
-  /// Sends a command to the newest process, and returns its response.
   func execute(_ command: String) throws(Errno) -> String {
     let connection = try Socket.connect(toPath: socket)
     try connection.descriptor.write(Bytes(command + "\n"))

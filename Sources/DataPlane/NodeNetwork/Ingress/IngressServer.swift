@@ -31,7 +31,8 @@ public final class IngressServer {
 
   private static let checkInterval = Duration.seconds(10)
 
-  /// `followed` is called with the revision up to which haproxy has dropped removed endpoints.
+  /// `onRevisionApplied` is called with the revision up to which haproxy has dropped removed
+  /// endpoints.
   public init(
     node: String, clusterRanges: [IPRange], client: StoreClient, loop: EventLoop, logger: Logger,
     onRevisionApplied: @escaping (Int64) -> Void

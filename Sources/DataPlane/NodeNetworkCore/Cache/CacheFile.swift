@@ -11,7 +11,6 @@ struct CacheFile {
 
   private static let header = Bytes("keelson cache 1\n")
 
-  /// Returns the contents of a complete file.
   static func encode(_ entries: [Bytes: Bytes]) -> Bytes {
     Bytes(joining: [header, block(entries.lazy.map { ($0.key, $0.value) })])
   }

@@ -5,7 +5,6 @@ public struct HostAndPort {
   public let host: String
   public let port: UInt16?
 
-  /// Returns nil if the port is invalid.
   public init?(_ text: String) {
     var host = text[...]
     if IPAddress(text) == nil, text.last != "]", let colon = text.lastIndex(of: ":") {

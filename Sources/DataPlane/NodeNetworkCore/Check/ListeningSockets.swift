@@ -2,7 +2,6 @@ public import Base
 
 /// A parser for files such as /proc/net/tcp and /proc/net/udp6.
 public enum ListeningSockets {
-  /// Returns the addresses and ports of the listening sockets.
   public static func endpoints(in text: String, of transport: IPProtocol) -> [IPEndpoint] {
     // The kernel calls a UDP socket without a peer "closed".
     let listeningState = transport == .tcp ? "0A" : "07"

@@ -15,7 +15,7 @@ public struct NameServer {
   private var queries = RateBudget(interval: .seconds(1) / queriesPerSecond, burst: 2000)
   private var reports = RateBudget(interval: .seconds(60), burst: 1)
 
-  /// The rate of queries that the pods of one namespace may send.
+  /// The number of queries per second that the pods of one namespace may send.
   static let queriesPerSecond = 5000
 
   public enum Event {
@@ -54,7 +54,6 @@ public struct NameServer {
 
   public var cachedCount: Int { cache.count }
 
-  /// Whether any client is waiting for an upstream server's response.
   public var isForwarding: Bool { forwarder.hasWaitingClients }
 
   public func serves(_ address: IPAddress) -> Bool {

@@ -11,7 +11,6 @@ public struct HAProxyFiles {
   private let clusterRanges: [IPRange]
 
   public static let configurationName = "haproxy.cfg"
-  /// The certificate that is served if no Ingress provides one.
   public static let fallbackCertificate = "fallback.pem"
   /// haproxy uses this directory as its root. It contains only sockets.
   public static let jail = "jail"

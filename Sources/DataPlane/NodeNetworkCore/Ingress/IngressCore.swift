@@ -67,7 +67,6 @@ public struct IngressCore: Core, Sendable {
     store = IngressStoreSync(node: node, entropy: random.next())
   }
 
-  /// Returns the node that an endpoint of the Service is on.
   public func node(of address: IPAddress, in service: ServiceName) -> String? {
     endpoints.node(of: address, in: service)
   }
@@ -89,7 +88,8 @@ public struct IngressCore: Core, Sendable {
     if let due { effects.append(.wake(due)) }
   }
 
-  /// Accepts all changes if one of their namespaces has a reload left, or if no other is served.
+  /// Accepts all changes if one of their namespaces has reload budget left, or if no other
+  /// namespace is served.
   private mutating func acceptChanges(now: Instant, _ effects: inout [Effect]) {
     let namespaces = Set(store.changedNames.map(IngressRecord.namespace))
     if namespaces.count(where: { reloads.tryAcquire(for: $0, at: now) }) == 0,

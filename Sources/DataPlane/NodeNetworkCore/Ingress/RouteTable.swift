@@ -10,7 +10,6 @@ public struct RouteTable: Equatable, Sendable {
   private(set) var entries: [Entry] = []
   /// The locations of the hosts that have a restricted or blocked rule.
   private(set) var locations: [NginxLocation] = []
-  /// The name of each host's certificate file.
   private(set) var certificates: [String: String] = [:]
   private var backendFiles: [IngressRecord.Certificate: String] = [:]
   /// The listeners in addition to the node's default HTTP and HTTPS ones, with the records that use
@@ -45,7 +44,6 @@ public struct RouteTable: Equatable, Sendable {
     let conditions: Set<RouteCondition>
   }
 
-  /// The result of checking a certificate and its key.
   public enum CertificateStatus: Equatable, Sendable {
     case usable(file: String)
     case rejected(reason: String)

@@ -47,7 +47,6 @@ struct AnnouncerElection: Sendable {
 
   var isHolder: Bool { heldSince != nil }
 
-  /// Whether the address must be announced to the neighbors on this tick.
   var shouldAnnounce: Bool {
     isHolder
       && (ticksSinceConflict <= Self.initialAnnouncementTicks
@@ -108,7 +107,6 @@ struct AnnouncerElection: Sendable {
     }
   }
 
-  /// The nodes that come before this one.
   private var precedingNodes: ArraySlice<String> { record.nodes.prefix { $0 != node } }
 
   /// Whether this node may hold the address without heartbeats from other nodes. It must then reach

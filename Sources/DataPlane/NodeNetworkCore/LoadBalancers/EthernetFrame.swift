@@ -14,7 +14,6 @@ public struct EthernetFrame: Hashable, Sendable {
     /// An EtherType that IEEE 802 reserves for local use.
     case heartbeat = 0x88B5
 
-    /// Returns the kind of frame that resolves an address of this family.
     public static func neighborDiscovery(for family: IPFamily) -> Kind {
       family == .v4 ? .arp : .ipv6
     }

@@ -6,7 +6,6 @@ public import Objects
 /// Computes the response of each `healthCheckNodePort`. An external load balancer uses that port to
 /// check whether this node has endpoints of a Service whose `externalTrafficPolicy` is `Local`.
 public struct HealthChecks: Sendable {
-  /// The port of each Service that has one.
   public private(set) var ports: [ServiceName: UInt16] = [:]
   /// This node's ready endpoints, by Service and slice.
   private var local: [ServiceName: [String: [IPAddress]]] = [:]

@@ -7,7 +7,6 @@ public struct NeighbourRequest: Equatable, Sendable {
   private let sender: IPAddress
   private let senderMAC: [UInt8]
 
-  /// Returns nil if the frame is not a valid request.
   init?(_ frame: EthernetFrame) {
     let packet = frame.payload
     switch frame.kind {
@@ -32,7 +31,6 @@ public struct NeighbourRequest: Equatable, Sendable {
     IPv6Address(high: 0xFF02 << 48, low: 0x1_FF00_0000 | address.low & 0xFF_FFFF)
   }
 
-  /// Returns the response that maps the address to `macAddress`.
   func response(from macAddress: [UInt8]) -> EthernetFrame {
     switch address.family {
     case .v4:

@@ -84,7 +84,6 @@ struct PolicyTable: Sendable {
     return colliding.values.map { $0.variant + 1 }.max() ?? 0
   }
 
-  /// Adds or updates a pod, or removes it if `pod` is nil.
   mutating func put(_ pod: PolicyPod?, in namespace: String, from source: Source) {
     let (old, pod) = (pods[namespace]?[source], pod?.narrowed(to: family))
     guard old != pod else { return }

@@ -41,7 +41,6 @@ struct TableWriter: Sendable {
   /// is not final.
   var isRetryPending: Bool { if case .unknown(retry: nil) = kernel { true } else { false } }
 
-  /// Makes the next command a full sync, which assumes nothing about the kernel's state.
   mutating func invalidateKernelState() { kernel = .unknown(retry: nil) }
 
   mutating func nextCommand(now: Instant) -> PolicyCore.Command? {

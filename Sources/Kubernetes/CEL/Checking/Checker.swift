@@ -51,7 +51,6 @@ struct Checker {
     reportError("undeclared reference to '\(name)' (in container '')", at: offset)
   }
 
-  /// Checks a subexpression that must have a given type.
   mutating func check(_ syntax: Syntax, is expected: CELType) -> TypedNode {
     let term = check(syntax)
     return expected.joined(with: term.type) == nil

@@ -7,6 +7,5 @@ enum Cost {
   /// The cost of each loop iteration, in addition to its body.
   static let iteration = 3.0
 
-  /// Returns the cost of traversing a string or a list of the given size once.
   static func ofTraversal(over size: Double) -> Double { (size / 10).rounded(.up) }
 }

@@ -4,7 +4,6 @@ public final class SizeBound: Sendable {
   let count: Double
   /// The bound for the items of a list, or the values of a map.
   let item: SizeBound?
-  /// The bound for the keys of a map.
   let key: SizeBound?
   let fields: [String: SizeBound]
 

@@ -75,7 +75,6 @@ extension Value {
 }
 
 extension Library {
-  /// The `kubernetes` library plus the functions of `authorizer`.
   public static let admission: Library = {
     var library = Library.kubernetes
     library.addAuthorizer()

@@ -44,7 +44,6 @@ private struct FormatValue: OpaqueValue {
 }
 
 extension Library {
-  /// Adds `format.named`, a function for each format, and `validate`.
   mutating func addFormats() {
     for format in FormatValue.all {
       add("format.\(format.name)", [], FormatValue.type) { _ in .opaque(format) }

@@ -19,7 +19,6 @@ extension Library {
 }
 
 extension Value {
-  /// Whether this is the zero value of its type.
   fileprivate var isZero: Bool {
     switch self {
     case .null, .bool(false), .int(0), .uint(0), .double(0), .duration(0): true

@@ -2,7 +2,7 @@ import Base
 import Regex
 
 extension Library {
-  /// Adds `matches`, `compute` and `findAll`.
+  /// Adds `matches`, `find` and `findAll`.
   mutating func addPatterns() {
     for name in ["matches", ".matches"] {
       addSearch(name, .bool) { .bool($0.matches(in: $1.bytes(0))) }

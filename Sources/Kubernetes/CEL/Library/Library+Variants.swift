@@ -1,7 +1,6 @@
 import Base
 
 extension Library {
-  /// The library for device selectors.
   public static let devices: Library = {
     var library = Library.kubernetes
     library.hasBindings = true

@@ -2,7 +2,6 @@ import JSON
 import Base
 
 extension Library {
-  /// Adds the functions of semantic versions.
   mutating func addVersions() {
     let type = SemanticVersion.type
     @Sendable func parse(_ arguments: Arguments) -> SemanticVersion? {

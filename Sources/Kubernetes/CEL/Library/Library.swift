@@ -7,7 +7,6 @@ public struct Library: Sendable {
   private(set) var opaqueTypes: Set<String> = []
   /// The types that `Type{field: value}` can create, together with those named `Type.*`.
   var structures: Set<String> = []
-  /// Whether `cel.bind` is available.
   var hasBindings = false
 
   /// The CEL built-in functions, and those that Kubernetes adds for strings, lists, sets, optional

@@ -33,7 +33,6 @@ public indirect enum CELType: Equatable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// Returns the common type of both types, or nil if they are incompatible.
   func joined(with other: CELType) -> CELType? {
     switch (self, other) {
     case (.dyn, _), (_, .dyn): return .dyn

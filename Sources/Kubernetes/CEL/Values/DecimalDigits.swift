@@ -19,7 +19,6 @@ struct DecimalDigits {
       + "\(abs(exponent))"
   }
 
-  /// Returns the text for NaN or an infinity, or nil for a finite number.
   static func nonFiniteText(for number: Double) -> String? {
     number.isFinite ? nil : number.isNaN ? "NaN" : number < 0 ? "-Inf" : "+Inf"
   }

@@ -10,7 +10,6 @@ public struct Timestamp: Sendable {
   static let second: Int128 = 1_000_000_000
   private static let range = -62_135_596_800 * second..<253_402_300_800 * second
 
-  /// Returns nil if the time is out of range.
   init?(nanoseconds: Int128, offset: Int64 = 0) {
     guard Self.range.contains(nanoseconds) else { return nil }
     self.nanoseconds = nanoseconds

@@ -38,7 +38,6 @@ extension Value {
     }
   }
 
-  /// The value as an integer, or nil if it is not a number or has a fraction.
   var integerValue: Int128? {
     switch self {
     case .int(let number): Int128(number)

@@ -25,7 +25,6 @@ public final class AddOnServer: HTTPServerDelegate {
   private let loop: EventLoop
   private var calls: [HTTPStreamID: AddOnCall] = [:]
 
-  /// The server cannot listen on an address.
   struct ListenFailure: Error, CustomStringConvertible {
     let address: SocketAddress
     let reason: Errno

@@ -17,6 +17,5 @@ public struct IngressListener: Hashable, Sendable, LosslessStringConvertible {
   public var scheme: String { usesTLS ? "https" : "http" }
   public var description: String { "\(scheme)-\(port)" }
 
-  /// Whether the port is the default port of the scheme.
   public var isStandard: Bool { port == (usesTLS ? 443 : 80) }
 }

@@ -108,7 +108,6 @@ public struct IngressRecord: Hashable, Sendable {
     (routes.flatMap(\.targets).map(\.backend) + [policy.authBackend]).compactMap(\.self)
   }
 
-  /// The certificates for clients and for backends.
   public var allCertificates: [Certificate] { certificates + policy.upstream.certificates }
 
   /// Whether a node of an earlier release would serve the record incompletely.

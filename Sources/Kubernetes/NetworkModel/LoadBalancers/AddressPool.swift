@@ -4,7 +4,6 @@ public import Base
 public struct AddressPool: Equatable, Sendable {
   private var spans: [ClosedRange<IPAddress>] = []
 
-  /// An error in the text of an address pool.
   public struct ParseError: Error, Equatable, CustomStringConvertible {
     public let description: String
   }

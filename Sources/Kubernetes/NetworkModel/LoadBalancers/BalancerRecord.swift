@@ -22,7 +22,6 @@ public struct BalancerRecord: Hashable, Sendable {
     self.term = term
   }
 
-  /// Returns the address in a store key, or nil for a key of another kind.
   public static func address(in key: Bytes) -> IPAddress? {
     key.hasPrefix(prefix) ? IPAddress(key.dropFirst(prefix.count).text) : nil
   }
@@ -49,7 +48,6 @@ public struct BalancerRecord: Hashable, Sendable {
 }
 
 extension BalancerRecord {
-  /// Returns nil if the value is not a valid record.
   public init?(_ json: JSONObject) {
     guard let namespace = json["namespace"]?.string, !namespace.isEmpty,
       let name = json["name"]?.string, let term = json["term"]?.int64, (0 ..< .max).contains(term)

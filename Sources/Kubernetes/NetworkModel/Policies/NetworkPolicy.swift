@@ -9,7 +9,6 @@ public import Objects
 public struct NetworkPolicy: Equatable, Sendable {
   public let namespace: String
   public let name: String
-  /// The selector for the pods in the namespace to which the policy applies.
   public let subjects: LabelSelector
   private let ingress: [Rule]?
   private let egress: [Rule]?

@@ -12,7 +12,6 @@ public struct NetworkPolicyEvaluator: Sendable {
     let address: IPAddress
     let pod: PolicyPod?
 
-    /// `pod` is the pod that has the address, if any.
     public init(_ address: IPAddress, of pod: PolicyPod? = nil) {
       self.address = address
       self.pod = pod
@@ -27,7 +26,6 @@ public struct NetworkPolicyEvaluator: Sendable {
     case denied(by: [String])
   }
 
-  /// `namespaces` holds the labels of each namespace.
   public init(_ policies: [NetworkPolicy], namespaces: [String: [String: String]]) {
     self.policies = policies.sorted { $0.name < $1.name }
     self.namespaces = namespaces

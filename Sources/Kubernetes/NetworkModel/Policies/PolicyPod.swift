@@ -7,7 +7,6 @@ public struct PolicyPod: Equatable, Sendable {
   public let namespace: String
   public let addresses: [IPAddress]
   public let labels: [String: String]
-  /// The named ports of the pod's containers.
   public let ports: [NamedPort]
 
   public init(

@@ -6,7 +6,6 @@ import Objects
 /// YAML or JSON, as separate documents or as a List. The output of `kubectl get -o yaml` is such a
 /// file.
 public enum TableFile {
-  /// An error in a table file.
   public struct ParseError: Error, Equatable, Sendable, CustomStringConvertible {
     public let description: String
   }

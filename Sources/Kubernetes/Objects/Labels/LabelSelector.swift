@@ -84,7 +84,6 @@ public struct LabelSelector: Hashable, Sendable {
     self = (try? LabelSelector(json: selector?.value)) ?? .nothing
   }
 
-  /// Whether the selector matches nothing, regardless of the labels.
   public var isNothing: Bool { requirements == nil }
   /// Whether the selector matches everything, because it has no requirements.
   public var isEverything: Bool { requirements?.isEmpty ?? false }

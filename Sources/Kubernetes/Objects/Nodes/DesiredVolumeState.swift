@@ -43,7 +43,6 @@ public enum DesiredVolumeState: Hashable, Sendable {
     }
   }
 
-  /// Returns nil if the value has no valid action.
   public init?(_ json: JSONObject) {
     let bytes = json["bytes"]?.int64 ?? 0
     let claim = json["claim"]?.string ?? ""

@@ -11,7 +11,6 @@ public final class NodeSummary: Sendable {
   /// The total resources that pods may request: `status.allocatable`, or `status.capacity` if that
   /// is not set.
   public let allocatable: ResourceAmounts
-  /// The maximum number of pods.
   public let podsMax: Int64
 
   public init(_ json: JSONObject) {

@@ -105,7 +105,6 @@ public struct NodeUsage: Hashable, Sendable {
   public let window: UsageWindow
   /// The usage of the entire host, including processes outside pods.
   public let total: Usage
-  /// The usage of each pod, by UID.
   public let pods: [String: PodUsage]
 
   public init(window: UsageWindow, total: Usage, pods: [PodUsage]) {

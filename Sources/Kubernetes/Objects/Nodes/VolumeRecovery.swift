@@ -5,7 +5,7 @@ public enum VolumeRecovery {
   /// The annotation with the UID of the namespace that owns a PersistentVolume's data. On a
   /// namespace, it replaces the UID, so that the namespace owns the data of an earlier one.
   public static let ownerAnnotation = "keelson.dev/volume-owner"
-  /// A node's error contains this if waiting does not help.
+  /// The text that a node's error contains if waiting does not help.
   public static let lostMessage = "the node no longer has the deleted volume"
 
   /// Returns the UID under which the volumes of a namespace are recorded.

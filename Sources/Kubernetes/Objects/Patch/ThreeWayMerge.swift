@@ -97,7 +97,6 @@ public enum ThreeWayMerge {
       }
     }
 
-    /// Returns the values without duplicates, in order of first occurrence.
     private static func distinct(_ values: [JSONValue]) -> [JSONValue] {
       var seen: Set<JSONValue> = []
       return values.filter { seen.insert($0).inserted }

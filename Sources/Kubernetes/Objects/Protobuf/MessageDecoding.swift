@@ -202,10 +202,8 @@ final class ValueBudget {
   static let valuesMax = 2_000_000
 
   private var remaining = valuesMax
-  /// Whether the limit was exceeded.
   var isExhausted: Bool { remaining < 0 }
 
-  /// Returns false if the budget is exhausted.
   func consume(_ count: Int) -> Bool {
     remaining -= count
     return remaining >= 0

@@ -6,7 +6,6 @@ public import JSON
 /// The table is built once from the schema, so that only the types that contain such fields are
 /// traversed.
 public struct AlwaysSerializedFields: Sendable {
-  /// The table for the built-in kinds.
   public static let kubernetes = AlwaysSerializedFields(.kubernetes)
 
   private struct Fields: Sendable {
@@ -56,7 +55,6 @@ public struct AlwaysSerializedFields: Sendable {
     self.fields = fields
   }
 
-  /// Adds the missing fields to an object of the given kind.
   public func complete(_ object: inout JSONObject, of kind: Kind) {
     guard let type = schema.typeIndex(of: kind) else { return }
     _ = complete(&object, type)

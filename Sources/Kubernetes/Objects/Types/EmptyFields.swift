@@ -6,7 +6,6 @@ public import JSON
 /// A Go pointer distinguishes empty from missing, as in `emptyDir: {}`, so both are preserved, as
 /// are map entries. The table is built once from the schema.
 public struct EmptyFields: Sendable {
-  /// The table for the built-in kinds.
   static let kubernetes = EmptyFields(.kubernetes)
 
   private struct Field: Sendable {

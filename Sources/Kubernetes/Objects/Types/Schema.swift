@@ -39,7 +39,6 @@ public struct Schema: Sendable {
     typeIndex(apiVersion: apiVersion, kind: kind).map { types[$0] }
   }
 
-  /// Returns a type's index in `types`.
   func typeIndex(_ name: String) -> Int? { indices[name] }
 
   /// Returns the index of a kind's type, or nil for a custom kind, regardless of its name.
@@ -47,7 +46,6 @@ public struct Schema: Sendable {
     kind.isCustom ? nil : typeIndex(apiVersion: kind.apiVersion, kind: kind.name)
   }
 
-  /// Returns the index of the type that a manifest specifies.
   func typeIndex(apiVersion: String, kind: String) -> Int? {
     kinds["\(apiVersion)/\(kind)"] ?? kinds["*/\(kind)"]
   }
@@ -63,7 +61,7 @@ public final class TypeSchema: Sendable {
   public let form: Form
   /// Whether server-side apply treats the type as atomic (`x-kubernetes-map-type: atomic`).
   public let isAtomic: Bool
-  /// Whether the API's OpenAPI documents have it.
+  /// Whether the type appears in the API's OpenAPI documents.
   public let isPublished: Bool
   public let hasProtobuf: Bool
   /// The fields, sorted by the bytes of their names. Empty unless the form is `.fields`.

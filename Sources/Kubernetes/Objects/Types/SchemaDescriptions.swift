@@ -23,10 +23,8 @@ public struct SchemaDescriptions: Sendable {
     self.schema = schema
   }
 
-  /// Returns the description of a type such as `core.v1.Pod`, or nil if it has none.
   public func type(_ name: String) -> String? { sentences[name] }
 
-  /// Returns the description of a field of a type, or nil if it has none.
   public func field(_ name: String, of type: String) -> String? {
     if let description = sentences["\(type) \(name)"] { return description }
     let isKind = schema.type(type).map { !$0.kinds.isEmpty } ?? false

@@ -13,7 +13,6 @@ public struct SchemaProblem: Error, Equatable, Sendable {
     case wrongType(expected: String, found: String, field: String, goType: String)
     /// A string has the wrong format for its type. `text` is Kubernetes' error message.
     case malformed(expected: String, found: String, text: String)
-    /// A required field is missing.
     case missing(expected: String)
     /// A string is not one of the field's allowed values.
     case unsupported(found: String, allowed: [String])

@@ -16,7 +16,6 @@ enum KubernetesText {
 /// A parser for the embedded schema, whose format `schema/types.txt` describes. Invalid text is a
 /// programmer error.
 enum SchemaReader {
-  /// The lines that are neither empty nor comments.
   static func lines(_ text: ArraySlice<UInt8>) -> [ArraySlice<UInt8>] {
     text.split(separator: UInt8(ascii: "\n")).filter { $0.first != UInt8(ascii: "#") }
   }

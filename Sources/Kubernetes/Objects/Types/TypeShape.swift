@@ -21,7 +21,6 @@ indirect enum TypeShape: Sendable {
     }
   }
 
-  /// The index of the type of the nested objects.
   var typeIndex: Int {
     switch self {
     case .object(let typeIndex): typeIndex

@@ -22,10 +22,8 @@ extension ObjectView {
     build(&self)
   }
 
-  /// A view without any fields.
   public static var empty: Self { Self(JSONObject()) }
 
-  /// Whether no field is set.
   public var isEmpty: Bool { json.isEmpty }
 
   public var value: JSONValue { .object(json) }

@@ -5,7 +5,6 @@ struct JSONPathParser {
   private var rest: Substring
   private var depth = 0
 
-  /// The maximum nesting depth of filters.
   private static let depthMax = 8
 
   init(_ text: String) { rest = text[...] }

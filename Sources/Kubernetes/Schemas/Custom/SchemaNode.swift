@@ -7,7 +7,6 @@ import Regex
 /// The schema of one value, with the commonly used keywords parsed. A keyword of the wrong type is
 /// treated as missing.
 final class SchemaNode: Sendable {
-  /// The source JSON of the schema.
   let source: JSONObject
   /// The type, or nil if the schema has none or an unknown one.
   let type: JSONType?

@@ -13,7 +13,6 @@ public struct APITypes: Sendable {
   private var names: [String: Set<String>] = [:]
   private var derivedValues = DerivedValueCache()
 
-  /// Creates the types of an API without definitions.
   public init() {}
 
   // MARK: - Definitions

@@ -15,7 +15,6 @@ public final class DefinedVersion: Sendable {
   public let scale: ScalePaths?
   /// The fields that field selectors may use, such as `spec.color`.
   public let selectableFields: [String]
-  /// The version's `additionalPrinterColumns`.
   public let columns: [JSONValue]
   private let readSchema: @Sendable () -> JSONObject
   private let structural: Deferred<StructuralSchema>
@@ -63,6 +62,5 @@ public final class DefinedVersion: Sendable {
     (try? schema.pruned(object).object) ?? object
   }
 
-  /// Prunes an object, and applies its defaults.
   public func normalized(_ object: JSONObject) -> JSONObject { schema.defaulted(pruned(object)) }
 }

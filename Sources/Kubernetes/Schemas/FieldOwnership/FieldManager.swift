@@ -9,7 +9,6 @@ public struct FieldManager: Hashable, Sendable {
   public var apiVersion: String
 
   public enum Operation: String, Hashable, Sendable {
-    /// Server-side apply.
     case apply = "Apply"
     case update = "Update"
   }

@@ -71,7 +71,6 @@ public struct FieldSet: Hashable, Sendable {
 
   public var isEmpty: Bool { nodes.isEmpty }
 
-  /// Returns the node for this element.
   subscript(element: PathElement) -> Node? {
     var low = 0
     var high = nodes.count
@@ -119,7 +118,6 @@ extension FieldSet {
     }
   }
 
-  /// Returns the paths that are in both sets.
   public func intersection(_ other: FieldSet) -> FieldSet {
     if isEmpty || other.isEmpty { return FieldSet() }
     return narrowed(by: other) { left, right in

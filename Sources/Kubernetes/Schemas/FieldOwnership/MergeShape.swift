@@ -28,7 +28,6 @@ indirect enum MergeShape: Sendable {
     case atomicList(of: MergeShape)
   }
 
-  /// The index of a type in `MergeShapes`.
   typealias TypeIndex = Int
 
   struct Key: Sendable {
@@ -42,7 +41,6 @@ indirect enum MergeShape: Sendable {
 struct MergeShapes: Sendable {
   static let kubernetes = MergeShapes(.kubernetes)
 
-  /// The fields of one type.
   struct Fields: Sendable {
     /// The index of each field. Empty for a type with so few fields that a linear search is faster.
     private let indices: [ExactString: Int]

@@ -2,7 +2,6 @@ import Base
 import JSON
 import Objects
 
-/// The table rows of Jobs and CronJobs.
 extension TableRows {
   static let batch: [String: TableRows] = ["jobs": job, "cronjobs": cronJob]
 

@@ -51,7 +51,6 @@ enum EventCells {
 }
 
 extension String {
-  /// The string without trailing whitespace.
   fileprivate var trimmedEnd: String {
     var rest = self[...]
     while rest.last?.isWhitespace == true { rest = rest.dropLast() }

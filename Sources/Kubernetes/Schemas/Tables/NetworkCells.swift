@@ -2,7 +2,6 @@ import Base
 import JSON
 import Objects
 
-/// The table rows of networking kinds.
 extension TableRows {
   static let network: [String: TableRows] = [
     "services": service, "endpoints": endpoints, "endpointslices": endpointSlice,

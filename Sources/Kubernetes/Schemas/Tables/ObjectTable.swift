@@ -11,7 +11,6 @@ public struct ObjectTable: Sendable {
     public let type: CellType
     /// `name` for the column with the object's name, and otherwise usually empty.
     public let format: String
-    /// A human-readable description of the column.
     public let description: String
     /// A column with a priority above 0 is shown only with `-o wide`.
     public let priority: Int64
@@ -146,13 +145,10 @@ struct TableRow {
   var spec: JSONValue? { json["spec"] }
   var status: JSONValue? { json["status"] }
 
-  /// Returns an integer field of the spec, or 0 if it is missing.
   func spec(_ field: String) -> JSONValue { .number(spec?[field]?.int64 ?? 0) }
 
-  /// Returns an integer field of the status, or 0 if it is missing.
   func status(_ field: String) -> JSONValue { .number(status?[field]?.int64 ?? 0) }
 
-  /// The condition of this type.
   func condition(_ type: String) -> JSONValue? {
     status?["conditions"]?.array?.first { $0["type"]?.string == type }
   }

@@ -2,7 +2,6 @@ import Base
 import JSON
 import Objects
 
-/// The table rows of storage kinds.
 extension TableRows {
   static let storage: [String: TableRows] = [
     "persistentvolumes": persistentVolume, "persistentvolumeclaims": persistentVolumeClaim,

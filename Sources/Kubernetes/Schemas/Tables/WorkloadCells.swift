@@ -2,7 +2,6 @@ import Base
 import JSON
 import Objects
 
-/// The table rows of workload kinds.
 extension TableRows {
   static let workloads: [String: TableRows] = [
     "pods": TableRows(PodCells.columns) { PodCells($0).cells },

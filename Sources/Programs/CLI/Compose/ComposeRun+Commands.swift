@@ -8,7 +8,6 @@ import KubeClientCore
 import Linux
 import Objects
 
-/// `compose exec` and `compose run`.
 extension ComposeRun {
   func exec() async throws {
     guard values.operands.count >= 2 else {

@@ -7,9 +7,7 @@ struct DemoWorkload {
   let name: String
   var script = DemoWorkload.idleScript
   var cpuMillicores: Int64 = 1
-  /// Additional fields of the container.
   var container = JSONObject()
-  /// Additional fields of the pod's spec.
   var spec = JSONObject()
 
   /// A script that does nothing, and exits immediately when its pod is deleted.
@@ -33,7 +31,6 @@ extension DemoSession {
     try await create(.deployment, workload.name, ["spec": spec])
   }
 
-  /// Creates a pod that runs once.
   func run(_ workload: DemoWorkload) async throws {
     try await create(.pod, workload.name, template(of: workload, restartPolicy: "Never"))
   }

@@ -37,7 +37,6 @@ enum HelpIndex {
 
   private static let heading = "\(Help.productSummary)\n\nUsage: keelson <command> [flags]\n"
 
-  /// The first page of each chapter.
   private static var chapters: [ManualPage] {
     var seen: Set<String> = []
     return manualPages.filter { seen.insert($0.chapter).inserted }

@@ -24,7 +24,6 @@ enum ObjectCommand {
     return flags
   }
 
-  /// Declares the manifest file flags of `apply` and `delete`.
   static func declareFiles(_ flags: inout FlagSet) {
     flags.declare(
       "filename", letter: "f", .repeated,

@@ -14,7 +14,6 @@ extension FlagValues {
     givenText("namespace") ?? client.context.namespace
   }
 
-  /// Reads a repeated flag whose values are `NAME=VALUE`.
   func assignments(_ flag: String) throws(BadFlag) -> [String: String] {
     var values: [String: String] = [:]
     for text in repeated(flag) {

@@ -83,7 +83,6 @@ enum StoreVerbs {
 }
 
 extension CommandConsole {
-  /// Returns the console of this process.
   fileprivate static func process(_ loop: EventLoop) -> CommandConsole {
     CommandConsole(
       loop: loop, readPassword: PasswordPrompt.read, readBucket: SnapshotBucket.entries,

@@ -2,7 +2,6 @@ public import JSON
 import KubeClientCore
 
 extension CommandReport {
-  /// The output of `keelson plan`.
   public static func plan(_ json: JSONValue) -> CommandReport {
     var text = objects(json.at("changes"))
     if json["unchanged"] != 0 { text += "unchanged objects: \(json.text("unchanged"))\n" }

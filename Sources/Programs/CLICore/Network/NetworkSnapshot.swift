@@ -9,7 +9,6 @@ public struct NetworkSnapshot: Sendable {
   private let objects: [Kind: [StoredObject]]
   private var pods: [IPAddress: StoredObject] = [:]
   let policyEvaluator: NetworkPolicyEvaluator
-  /// The Service CIDRs.
   let serviceRanges: [IPRange]
   /// The node that announces each load balancer IP.
   public var announcers: [IPAddress: String] = [:]

@@ -3,9 +3,7 @@ import Objects
 
 /// The measured resource usage of nodes and pods. Values that were not measured are missing.
 public struct Measurements: Sendable {
-  /// The usage by node name.
   private(set) var nodes: [String: [TopResource: Int64]] = [:]
-  /// The usage by pod UID.
   private(set) var pods: [String: [TopResource: Int64]] = [:]
 
   public init() {}

@@ -5,7 +5,6 @@ import Objects
 public struct ResourceTotals: Hashable, Sendable {
   public let total: Int64
   public let requested: Int64
-  /// The usage, or nil if it was not measured.
   public let used: Int64?
   /// The amount that new pods can request. It is never negative.
   public let free: Int64

@@ -60,7 +60,6 @@ public struct GRPCMessageReader: Sendable {
     }
   }
 
-  /// Appends the messages completed by `bytes` to `messages`.
   public mutating func receive(
     _ bytes: Bytes, into messages: inout [Bytes]
   ) throws(GRPCStatus) {

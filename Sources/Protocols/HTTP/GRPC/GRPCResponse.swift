@@ -1,6 +1,5 @@
 public import Base
 
-/// Sending gRPC responses on a stream.
 extension HTTP2Connection {
   /// Sends the complete response of a unary call: the headers if not yet sent, the message, and
   /// status OK.

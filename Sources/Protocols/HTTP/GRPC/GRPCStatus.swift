@@ -51,7 +51,6 @@ public struct GRPCStatus: Error, Hashable, Sendable {
     self.init(code, "no grpc-status in the response; HTTP status \(status)")
   }
 
-  /// The trailers that carry this status.
   public var trailers: HeaderFields {
     var fields: HeaderFields = ["grpc-status": Bytes(String(code))]
     if !message.isEmpty {

@@ -2,13 +2,12 @@ public import Base
 
 /// Decodes header blocks (RFC 7541) and maintains the dynamic table.
 public struct HPACKDecoder: Sendable {
-  /// A decoded header block.
   public struct Section: Equatable, Sendable {
     public let fields: HeaderFields
     /// Whether all names and values contain only characters that RFC 9113 §8.2.1 allows.
     public let isValid: Bool
-    /// Whether the header list exceeded its limit. Its fields were discarded, but the block was
-    /// fully decoded to keep the table in sync.
+    /// Whether the header list exceeded its limit. If so, its fields are discarded, but the block
+    /// is still decoded to keep the table in sync.
     public let isTooLarge: Bool
   }
 

@@ -6,7 +6,6 @@ public import Base
 /// queued after data, and equal responses have identical bytes. The cost is a few more bytes on the
 /// wire.
 public enum HPACKEncoder {
-  /// Returns the header block for `fields`.
   public static func encode(_ fields: HeaderFields) -> Bytes {
     var buffer = ByteBuffer(capacity: 128)
     encode(fields, into: &buffer)

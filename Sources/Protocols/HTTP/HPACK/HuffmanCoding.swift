@@ -2,7 +2,6 @@ import Base
 
 /// Strings in HPACK's Huffman code (RFC 7541 §5.2).
 enum HuffmanCoding {
-  /// Returns the number of bytes that `encode` writes for `text`.
   static func encodedLength(_ text: Bytes) -> Int {
     let lengths = HuffmanTable.lengths
     var bits = 0

@@ -5,7 +5,7 @@ public struct HTTP1RequestHead: Equatable, Sendable {
   public let method: Bytes
   /// The request target, usually `/path?query`.
   public let target: Bytes
-  /// The x of HTTP/1.x: 0 or 1.
+  /// The minor HTTP version: 0 or 1.
   public let minorVersion: UInt8
   public let fields: HeaderFields
   /// Whether the client keeps the connection open after the response.
@@ -13,7 +13,6 @@ public struct HTTP1RequestHead: Equatable, Sendable {
   /// Whether the client sent `Expect: 100-continue` and waits before it sends the body.
   public let expectsContinue: Bool
 
-  /// The length of the body, if the client declared it.
   public var contentLength: UInt64? { fields[FieldName.contentLength].flatMap(decimal) }
 }
 
@@ -43,7 +42,7 @@ public enum HTTP1Error: Error, Equatable, Sendable {
   case badStartLine
   /// The version is neither HTTP/1.0 nor HTTP/1.1.
   case badVersion
-  /// Folding, a space before the colon, a forbidden character (RFC 9112 §5).
+  /// A field has line folding, a space before the colon or a forbidden character (RFC 9112 §5).
   case badField
   case headTooLarge
   /// `Content-Length` is repeated, malformed or combined with chunked encoding, which could allow

@@ -65,7 +65,6 @@ public enum HTTP1Writer {
     buffer.write("0\r\n\r\n")
   }
 
-  /// Writes the interim response to `Expect: 100-continue`.
   public static func writeContinue(into buffer: inout ByteBuffer) {
     buffer.write("HTTP/1.1 100 Continue\r\n\r\n")
   }

@@ -9,7 +9,6 @@ struct AbuseBudget: Sendable {
     remaining = max
   }
 
-  /// Returns whether the remaining budget was sufficient.
   mutating func spend(_ amount: Int = 1) -> Bool {
     remaining -= amount
     return remaining >= 0

@@ -13,8 +13,8 @@ enum FieldSyntax {
     return true
   }
 
-  /// No NUL, CR or LF. The RFC also forbids a space at either end, but Go's clients send such
-  /// values and its servers accept them.
+  /// Whether the value has no NUL, CR or LF. The RFC also forbids a space at either end, but Go's
+  /// clients send such values and its servers accept them.
   static func isValidValue(_ value: Bytes) -> Bool {
     for offset in 0..<value.count {
       let byte = value[offset]

@@ -22,8 +22,8 @@ extension HTTP2Connection {
     case discarded(HTTP2Event?)
   }
 
-  /// Charges a DATA frame to the flow-control windows and the stream's remaining content length.
-  /// `bodyBytes` excludes padding.
+  /// Charges a DATA frame to the flow-control windows and the remaining content length. `bodyBytes`
+  /// excludes padding.
   private mutating func admitData(
     _ header: FrameHeader, bodyBytes: Int
   ) throws(HTTP2ConnectionError) -> DataAdmission {

@@ -22,7 +22,6 @@ extension HTTP2Connection {
     }
   }
 
-  /// Parses `bytes` and appends all resulting events to `events`.
   public mutating func receive(_ bytes: Bytes, into events: inout [HTTP2Event]) {
     var input = bytes
     while let event = next(from: &input) { events.append(event) }

@@ -1,6 +1,5 @@
 public import Base
 
-/// Sending headers, data and control frames.
 extension HTTP2Connection {
   /// Opens a client stream. Returns nil at the peer's stream limit, after GOAWAY, or if stream IDs
   /// are exhausted.

@@ -1,6 +1,5 @@
 import Base
 
-/// Header handling and the stream lifecycle.
 extension HTTP2Connection {
   mutating func receiveHeaders(
     _ header: FrameHeader, _ payload: Bytes

@@ -33,7 +33,6 @@ public struct HTTP2Connection: Sendable {
   /// Bytes that the peer may still send on all streams.
   var receiveWindow: Int
   var uncredited = 0
-  /// Highest stream that the peer opened.
   var lastPeerStream: UInt32 = 0
   /// Recently reset streams. Frames still in flight for them are not an error.
   var recentResets = Deque<UInt32>()

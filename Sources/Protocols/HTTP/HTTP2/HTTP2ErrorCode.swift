@@ -77,7 +77,6 @@ public enum HTTP2Abuse: Equatable, Sendable {
   case headerFlood
   /// Replies to control frames pile up because the peer does not read (CVE-2019-9512, 9515).
   case outputFlood
-  /// Too many stream errors.
   case streamErrors
 }
 

@@ -16,7 +16,6 @@ public enum HTTP2Event: Equatable, Sendable {
   case reset(stream: UInt32, HTTP2ErrorCode)
   /// The unsent output of a congested stream fell to `HTTP2Limits.writableBytes`.
   case writable(stream: UInt32)
-  /// The peer acknowledged a PING.
   case pong(UInt64)
   /// The peer accepts no streams above `lastStream`. Local streams above it get `.reset` events.
   case goAway(lastStream: UInt32, HTTP2ErrorCode, debug: Bytes)

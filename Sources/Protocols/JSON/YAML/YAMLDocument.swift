@@ -4,7 +4,6 @@ public import Base
 public struct YAMLOptions: Hashable, Sendable {
   /// The maximum nesting depth of sequences and mappings. 1 allows no nesting.
   public var depthMax: Int
-  /// The maximum size of the text.
   public var bytesMax: Int
   /// The maximum number of values in a document after alias expansion. Prevents unbounded growth.
   public var valuesMax: Int
@@ -30,9 +29,9 @@ public struct YAMLOptions: Hashable, Sendable {
 /// One document of a YAML or JSON text, converted to JSON, with the position of each field.
 ///
 /// YAML is interpreted as by kubectl, which uses Go's yaml.v2 through sigs.k8s.io/yaml: plain
-/// scalars follow YAML 1.1 (`trueValue`, `on`, `0o17`, `017`, `1_000`), numeric and Boolean keys
-/// become strings, integral floats become integers, dates stay strings, non-core tags are ignored,
-/// and the last duplicate key wins.
+/// scalars follow YAML 1.1 (`yes`, `on`, `0o17`, `017`, `1_000`), numeric and Boolean keys become
+/// strings, integral floats become integers, dates stay strings, non-core tags are ignored, and the
+/// last duplicate key wins.
 public struct YAMLDocument: Sendable {
   /// The content, or null for an empty document.
   public let value: JSONValue
@@ -46,7 +45,6 @@ public struct YAMLDocument: Sendable {
     /// The key with its original type; for example, `1` is a number.
     public let key: JSONValue
     public let position: TextPosition
-    /// The position of the key's value.
     public let valuePosition: TextPosition
     /// The position of the key's first occurrence.
     public let first: TextPosition

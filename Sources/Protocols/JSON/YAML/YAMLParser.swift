@@ -383,7 +383,6 @@ struct YAMLParser {
       FieldPositions.Member(name: name, position: location, node: value.node))
   }
 
-  /// The maximum number of duplicate keys that are reported.
   private static let duplicatesMax = 100
 
   private mutating func recordDuplicate(

@@ -165,7 +165,6 @@ struct YAMLScanner {
 
   // MARK: - Keys
 
-  /// Records that a key may start at the current position.
   mutating func savePossibleKey() throws(YAMLError) {
     let isRequired = flowDepth == 0 && indent == column
     guard isKeyAllowed else { return }

@@ -5,7 +5,6 @@ internal import Linux
 
 /// The configuration of a gRPC client.
 public struct GRPCClientSettings: Sendable {
-  /// The TLS, worker and connect timeout settings.
   public var channel: ChannelSettings
   /// The idle time after which a connection with active calls is pinged. etcd servers allow one
   /// ping per 5 s.
@@ -187,7 +186,6 @@ public final class GRPCClient {
     startWaitingCalls()
   }
 
-  /// Stops using a connection for new calls.
   func detach(_ connection: GRPCClientConnection) {
     guard case .connected(let current) = state, current === connection else { return }
     state = .idle

@@ -38,7 +38,7 @@ final class GRPCClientConnection: ChannelDelegate {
   private static let statusOK: Bytes = "200"
 
   private enum Bounds {
-    /// More than any service has methods. Limits memory if a caller uses arbitrary paths.
+    /// Exceeds the method count of any service. Limits memory if a caller uses arbitrary paths.
     static let sharedBlocks = 64
   }
 

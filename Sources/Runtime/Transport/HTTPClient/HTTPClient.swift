@@ -114,7 +114,6 @@ public struct HTTPClient: Sendable {
     }
   }
 
-  /// Starts a request on the loop and waits for its response.
   private func response(
     _ start: @escaping @Sendable (@escaping (Outcome) -> Void) -> Void
   ) async throws(HTTPClientError) -> HTTPResponse {

@@ -45,7 +45,6 @@ public final class HTTPConnection {
     }
   }
 
-  /// Sends a request and collects the complete response.
   func fetch(
     _ request: HTTPClient.Request, timeout: Duration, bodyBytesMax: Int,
     completion: @escaping (HTTPClient.Outcome) -> Void

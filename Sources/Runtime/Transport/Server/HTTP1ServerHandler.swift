@@ -188,7 +188,6 @@ final class HTTP1ServerHandler {
       head.method == Self.head)
   }
 
-  /// Sends an error response and closes the connection.
   private func fail(
     _ status: StatusCode, _ rejection: HTTPRejection? = nil, _ isHead: Bool = false
   ) {

@@ -2,7 +2,6 @@ internal import Base
 internal import EventLoop
 internal import HTTP
 
-/// Handling of the streams that are gRPC calls.
 extension HTTP2ServerHandler {
   /// Opens or rejects a call. Returns false if the headers are those of a plain request.
   func startCall(_ stream: UInt32, _ fields: HeaderFields, for delegate: Delegate) -> Bool {
@@ -62,7 +61,6 @@ extension HTTP2ServerHandler {
     close(stream)
   }
 
-  /// Ends a call whose deadline has passed.
   func expire(_ stream: UInt32) {
     guard let call = calls.call(stream), call.hasDeadline else { return }
     failCall(stream, GRPCStatus(.deadlineExceeded, "context deadline exceeded"))

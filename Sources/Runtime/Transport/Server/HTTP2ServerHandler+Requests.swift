@@ -1,7 +1,6 @@
 internal import Base
 internal import HTTP
 
-/// Handling of the streams that are plain HTTP requests.
 extension HTTP2ServerHandler {
   enum PlainRequest {
     case receiving(head: HeaderFields, body: ByteBuffer)

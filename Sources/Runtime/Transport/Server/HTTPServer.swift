@@ -362,18 +362,16 @@ public final class HTTPServer {
     connections[stream.connection]?.sendCallHeaders(on: stream.stream)
   }
 
-  /// Ends a call with its status.
   public func sendStatus(_ status: GRPCStatus, on stream: HTTPStreamID) {
     connections[stream.connection]?.sendStatus(status, on: stream.stream)
   }
 
   /// Whether the call's unsent output exceeded its high watermark, so `callWritable` will follow.
-  /// False for a closed call.
+  /// False if it is closed.
   public func isCongested(_ stream: HTTPStreamID) -> Bool {
     connections[stream.connection]?.isCongested(stream.stream) ?? false
   }
 
-  /// Returns the number of unsent bytes of the call.
   public func pendingBytes(_ stream: HTTPStreamID) -> Int {
     connections[stream.connection]?.pendingBytes(stream.stream) ?? 0
   }

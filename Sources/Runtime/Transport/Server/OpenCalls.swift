@@ -16,7 +16,6 @@ struct OpenCalls {
   private var calls = IntegerMap<UInt32, Call>()
   /// The readers of the calls that have an incomplete message.
   private var readers = IntegerMap<UInt32, GRPCMessageReader>()
-  /// The total bytes buffered in `readers`.
   private(set) var bufferedBytes = 0
   /// The last parsed request. Clients repeat the same headers on each call.
   private var lastRequest: GRPCRequest?
@@ -31,7 +30,6 @@ struct OpenCalls {
   mutating func call(_ stream: UInt32) -> Call? { calls[stream] }
   mutating func contains(_ stream: UInt32) -> Bool { calls.index(forKey: stream) != nil }
 
-  /// Parses the headers of a call.
   mutating func request(_ fields: HeaderFields) throws(GRPCRequestError) -> GRPCRequest {
     if let lastRequest, lastRequest.fields == fields { return lastRequest }
     let request = try GRPCRequest(fields)

@@ -168,7 +168,6 @@ final class ServerConnection: Channel {
     }
   }
 
-  /// Ends a call whose deadline has passed.
   func expire(_ stream: UInt32) {
     guard case .http2(let handler) = state else { return }
     handler.expire(stream)
@@ -198,7 +197,6 @@ final class ServerConnection: Channel {
     }
   }
 
-  /// Sends the pending output and closes.
   func sendAndClose() {
     flush()
     close()

@@ -9,10 +9,8 @@ public struct LeaderChecker: Sendable {
 
   public init() {}
 
-  /// The number of terms that had a leader.
   public var termCount: Int { formerTermCount + leaders.count }
 
-  /// Resets the recorded terms for a new cluster.
   mutating func resetTerms() {
     (formerTermCount, leaders) = (termCount, [:])
   }

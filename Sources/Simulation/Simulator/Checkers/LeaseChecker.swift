@@ -22,7 +22,6 @@ public struct LeaseChecker: Sendable {
     records[id] = LeaseRecord(seconds: seconds, until: until, revokedFrom: records[id]?.revokedFrom)
   }
 
-  /// Records a successful renewal.
   public mutating func renewed(_ id: Int64, startedAt: Instant) {
     guard let record = records[id] else { return }
     records[id]?.until = max(record.until, startedAt + .seconds(record.seconds))

@@ -14,7 +14,6 @@ public struct LinearizabilityChecker {
     public var events: [Int64: [Event]] = [:]
     /// The lease ID for each revision that a lease expiry created.
     public var leaseEnds: [Int64: Int64] = [:]
-    /// The number of search steps.
     public var steps = 0
   }
 
@@ -298,7 +297,6 @@ public struct LinearizabilityChecker {
 }
 
 extension Operation {
-  /// Whether the operation could create a revision.
   var mayCreateRevision: Bool {
     switch request {
     case .put, .deleteRange, .transaction, .leaseRevoke: true
@@ -308,7 +306,6 @@ extension Operation {
 }
 
 extension SimulatedResponse {
-  /// Whether the request created a revision.
   var createdRevision: Bool {
     switch self {
     case .put: true

@@ -20,7 +20,6 @@ public struct RetentionChecker: Sendable {
     return retention * 2 + retention / 10 + .seconds(2)
   }
 
-  /// Records a client's request to compact up to a revision.
   public mutating func recordRequest(_ revision: Int64) {
     requestedRevisions.insert(revision)
   }

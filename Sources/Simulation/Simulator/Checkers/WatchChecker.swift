@@ -1,10 +1,10 @@
 import Base
 public import EtcdAPI
 
-/// A checker of etcd's watch guarantees. Watchers receive every event of their keys (reliable),
-/// once (unique), in the order of revisions (ordered), the events of one revision together
-/// (atomic), across connections without a gap (resumable), and all events up to the revision of a
-/// progress notification before it (bookmarkable).
+/// Checks etcd's watch guarantees. Watchers receive every event of their keys (reliable), once
+/// (unique), in revision order (ordered), with the events of one revision together (atomic),
+/// without gaps across connections (resumable), and before any progress notification that covers it
+/// (bookmarkable).
 public enum WatchChecker {
   /// `events` has the events of each revision. `last` is the revision that every watcher had time
   /// to reach.

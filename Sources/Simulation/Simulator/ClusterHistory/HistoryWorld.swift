@@ -119,7 +119,7 @@ final class HistoryWorld {
     for _ in 0..<400 { hosts.forEach(step) }
   }
 
-  /// Returns the body of the first response that is not an outage.
+  /// Returns the body of the first response that does not report an outage.
   func request(_ route: String, of host: Host) -> JSONValue {
     for _ in 0..<20 {
       var outcome: APIResponse??

@@ -235,6 +235,5 @@ final class ControlCluster {
       + milestones.map { "it never happened that \($0.name)" }
   }
 
-  /// Prevents new faults from starting.
   func stopFaults() { isFaultFree = true }
 }

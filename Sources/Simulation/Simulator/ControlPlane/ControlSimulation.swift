@@ -39,7 +39,6 @@ public enum ControlSimulation {
   public struct Options {
     /// Runs the same user on the same cluster without faults.
     public var isFaultFree = false
-    /// Receives human-readable log lines.
     public var log: ((String) -> Void)?
     private(set) var plantedBug: PlantedBug?
 

@@ -29,7 +29,6 @@ struct ObservedRevision {
 }
 
 extension ObservedRevision {
-  /// A human-readable summary for logs.
   var logLine: String {
     let descriptions = changes.map { change in
       let key = change.key.bytes.text
@@ -68,6 +67,5 @@ extension ObservedRevision.Change {
 protocol HistoryChecker {
   /// The name used in reports, such as `surge`.
   static var name: String { get }
-  /// Returns a description of the violation in this revision, or nil if there is none.
   mutating func check(_ moment: ObservedRevision) -> String?
 }

@@ -31,7 +31,6 @@ final class SimulatedUser {
     remaining = actions[...]
   }
 
-  /// Whether all actions are complete.
   var isDone: Bool { remaining.isEmpty && pending == nil }
 
   /// A description of the pending action, for reports.

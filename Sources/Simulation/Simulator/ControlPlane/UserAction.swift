@@ -111,7 +111,6 @@ extension UserAction {
 }
 
 extension UserAction.Context {
-  /// Returns a random matching pod that is not being deleted.
   mutating func anyPod(where matches: (StoredObject) -> Bool) -> StoredObject? {
     let pods = view.objects(.pod).filter { !$0.meta.isBeingDeleted && matches($0) }
     return pods.isEmpty ? nil : pods[random.below(pods.count)]

@@ -6,7 +6,6 @@ import ClusterCore
 struct LifecycleRun {
   var cluster = ModelCluster()
   var random: PRNG
-  /// The operator's remaining tasks.
   var tasks: [LifecycleTask] = []
   /// The hosts that the operator expects to be in the cluster after the tasks.
   var expected: [Int] = []

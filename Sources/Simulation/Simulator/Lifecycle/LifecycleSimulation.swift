@@ -8,7 +8,7 @@ import ClusterCore
 /// kill of the acting process, and another with a power failure of its host.
 public enum LifecycleSimulation {
   public struct Report: Equatable, Sendable {
-    /// A hash of the effects, which is equal in every run of the seed by the same program.
+    /// A hash of the effects. It is the same for every run of a seed with the same binary.
     public var trace: UInt64 = 0
     /// The first violated invariant, or empty.
     public var violations: [String] = []

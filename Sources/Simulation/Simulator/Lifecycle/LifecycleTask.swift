@@ -21,7 +21,6 @@ enum LifecycleTask {
   /// Powers on a host that was thought to be lost.
   case powerOn(Int)
 
-  /// The host on which the command runs.
   var host: Int {
     switch self {
     case .initialize(let host), .join(let host, _, _, _), .up(let host), .down(let host),

@@ -11,7 +11,6 @@ public enum AuthQuery: Hashable, Sendable {
   case roles
 }
 
-/// The Auth service: changing and reading users and roles.
 extension KeySpace {
   public var isAuthEnabled: Bool { auth.isEnabled }
   /// Whether users or roles were ever changed, which proves that every member supports them.

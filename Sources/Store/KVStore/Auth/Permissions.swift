@@ -41,7 +41,7 @@ struct Permissions {
     (reads, writes) = (RangeUnion(readable), RangeUnion(writable))
   }
 
-  /// A user that does not exist may do nothing.
+  /// A user that does not exist has no permissions.
   init(user name: Bytes, in store: AuthStore) {
     userName = name
     let roles = store.users[name]?.roles ?? []
@@ -104,7 +104,7 @@ extension CertificateRoles.Permission.Scope {
 /// It is a class so that reads, which change no state, can fill it. Every change of certificate
 /// roles, users or roles must empty it.
 final class PermissionCache {
-  /// With more clients than this, it is emptied.
+  /// The cache is emptied when it has more clients than this.
   private static let clientsMax = 4096
 
   private var known: [ClientIdentity: Permissions] = [:]

@@ -49,6 +49,5 @@ enum BoltPage {
     meta.array.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x0100_0000_01B3 }
   }
 
-  /// Returns the number of pages needed for `count` bytes.
   static func span(of count: Int) -> Int { (count + bytes - 1) / bytes }
 }

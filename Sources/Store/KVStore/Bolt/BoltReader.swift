@@ -84,7 +84,6 @@ public struct BoltCursor {
     pagesLeft = pages.count
   }
 
-  /// Returns the next entry, or nil after the last.
   public mutating func next() throws(BoltError) -> BoltEntry? {
     while let (node, element) = path.last {
       guard element < node.count else {

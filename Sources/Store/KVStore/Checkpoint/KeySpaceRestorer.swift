@@ -59,7 +59,6 @@ public struct KeySpaceRestorer: ~Copyable {
     try KeySpaceManifest(decoding: manifest).revision
   }
 
-  /// The next segment to add, or nil if all were added.
   public var next: SegmentID? {
     added < manifest.segments.count ? manifest.segments[added] : nil
   }

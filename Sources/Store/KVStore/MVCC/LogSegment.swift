@@ -21,7 +21,6 @@ public struct SegmentID: Hashable, Comparable, Sendable {
       < (right.firstRevision, right.length, right.checksum)
   }
 
-  /// Whether these bytes are the content of the segment.
   public func matches(_ bytes: Bytes) -> Bool {
     UInt64(bytes.count) == length && CRC32C.checksum(bytes) == checksum
   }
@@ -150,7 +149,6 @@ struct LogSegment {
     if memory.count - checksummed >= 1 << 16 { updateChecksum() }
   }
 
-  /// Registers a record as a hole.
   mutating func registerHole(at offset: Int) {
     holes.append(UInt32(offset))
     holeBytes += LogRecord(memory: memory, offset: offset).length
@@ -179,7 +177,6 @@ struct LogSegment {
     return filtered
   }
 
-  /// Finalizes the checksum and returns the segment's ID.
   mutating func seal() -> SegmentID {
     updateChecksum()
     return SegmentID(
@@ -198,7 +195,6 @@ struct LogSegment {
     checksummed = memory.count
   }
 
-  /// Appends a copy of another segment's record.
   mutating func copy(_ slot: Int, of other: LogSegment) {
     let (start, record) = (memory.count, other.record(slot))
     guard record.memory === other.memory else { return }

@@ -12,7 +12,6 @@ struct RangeSorter {
   private var heap = Heap<Item>()
   /// The records removed from the heap, in reverse response order.
   private var reversed: [LogRecord] = []
-  /// The number of records added.
   private(set) var count = 0
 
   private struct Item: Comparable {

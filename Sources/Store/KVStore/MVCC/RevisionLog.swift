@@ -67,7 +67,6 @@ struct RevisionLog: ~Copyable {
     prefetch.load()
   }
 
-  /// Returns the location of the record with this ordinal.
   private func locate(of ordinal: UInt64) -> (segment: Int, slot: Int)? {
     // This search has no branch that depends on the ordinal, so none is mispredicted.
     var (segment, count) = (0, starts.count)
@@ -80,7 +79,6 @@ struct RevisionLog: ~Copyable {
     return (segment, slot)
   }
 
-  /// Returns the location of the first record at or after an ordinal, or nil if there is none.
   func locate(atOrAfter ordinal: UInt64) -> (segment: Int, slot: Int)? {
     var segment = max(0, partition(segments.count) { starts[$0] <= ordinal } - 1)
     var slot = segments[segment].slot(atOrAfter: ordinal)

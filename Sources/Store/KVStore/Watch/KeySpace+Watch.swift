@@ -4,7 +4,6 @@ public import EtcdAPI
 /// Operations on this member's watch streams. The caller assigns the stream IDs. A stream starts
 /// with its first request and ends with `closeWatchStream`.
 extension KeySpace {
-  /// The number of watches on all streams.
   public var watcherCount: Int { hub.count }
   public var watchStreamCount: Int { hub.streams.count }
 

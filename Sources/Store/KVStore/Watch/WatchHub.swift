@@ -11,7 +11,6 @@ public struct WatchOutput: Sendable {
 
   public var items: [Item]
   public var buffer: ByteBuffer
-  /// The number of events in the responses.
   public internal(set) var eventCount = 0
 
   public init() {
@@ -38,7 +37,6 @@ struct Watcher {
   let wantsOrigin: Bool
   let wantsProgress: Bool
   let mayFragment: Bool
-  /// The next revision to deliver.
   var nextRevision: Int64
   var isOpen = true
   /// Whether it receives changes as they happen. Otherwise it catches up from the log.

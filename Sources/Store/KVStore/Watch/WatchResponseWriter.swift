@@ -56,8 +56,7 @@ struct WatchResponseWriter {
     write(stream, id, revision, into: &output) { _ in }
   }
 
-  /// Writes events, given as ranges of `encoded`, in one response or, if the watcher allows it, in
-  /// fragments.
+  /// Writes events (ranges of `encoded`) in one response, or in fragments if allowed.
   func events(
     _ watcher: Watcher, _ events: [Range<Int>], of encoded: ByteBuffer, revision: Int64,
     into output: inout WatchOutput
@@ -91,7 +90,6 @@ struct WatchResponseWriter {
     }
   }
 
-  /// The size of the `fragment` field.
   private static let fragmentFieldBytes = 2
 
   private func fieldBytes(_ event: Range<Int>) -> Int {

@@ -28,7 +28,6 @@ struct TransportConnector: MemberConnector {
     return TransportConnection(endpoint: endpoint.text, client: client, logger: logger, loop: loop)
   }
 
-  /// Returns the TLS context, or nil for a plaintext connection.
   private func tlsContext(for endpoint: StoreEndpoint) throws(CallFailure) -> TLSContext? {
     guard endpoint.isSecure ?? credentials.requiresTLS else { return nil }
     do {

@@ -16,7 +16,6 @@ struct DiffPrinter {
     self.isJSON = isJSON
   }
 
-  /// Returns the output for all rows at one revision.
   mutating func text(_ rows: [DiffRow], at revision: Int64) -> String {
     if isJSON {
       var document = json(rows)

@@ -120,7 +120,6 @@ struct MirrorPlan {
 
 /// A running `make-mirror`.
 private final class Mirror {
-  /// The number of puts and deletions that the destination has applied.
   private(set) var count = 0
   private let plan: MirrorPlan
   private let source: ImportPeer

@@ -79,8 +79,7 @@ final class PasswordWorkers {
       return .request(request)
     }
     guard let issuer else { return .rejected(.authenticationFailed) }
-    // An unknown user takes as long as a wrong password, so timing does not reveal which users
-    // exist.
+    // An unknown user takes as long as a wrong password, so timing does not reveal users.
     if hash.isEmpty { _ = Bcrypt.hash(job.password, cost: cost) }
     guard Bcrypt.matches(job.password, hash: hash) else { return .rejected(.authenticationFailed) }
     guard let token = issuer.token(for: user, revision: revision, at: Machine.wallTime()) else {

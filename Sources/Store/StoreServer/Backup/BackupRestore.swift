@@ -12,7 +12,6 @@ public struct BackupRestore {
   private let values: FlagValues
   private let directory: String
 
-  /// The result of a restore.
   public struct Outcome: Sendable {
     public let directory: String
     public let keys: Int

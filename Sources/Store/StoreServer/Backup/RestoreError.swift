@@ -25,7 +25,6 @@ public enum RestoreError: Error {
 }
 
 extension RestoreError: CustomStringConvertible {
-  /// The error message, with the affected path and the suggested fix.
   public var description: String {
     switch self {
     case .system(let path, let error): "\(path): \(error)"

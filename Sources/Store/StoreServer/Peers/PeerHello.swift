@@ -76,7 +76,6 @@ public struct PeerHello: Equatable, Sendable {
     }
   }
 
-  /// Returns the acceptor's verdict on this hello.
   public func evaluate(
     by local: NodeID, of cluster: UInt64, members: [NodeID], removed: [NodeID] = []
   ) -> Verdict {

@@ -150,7 +150,6 @@ package final class PeerTransport: Network {
     listeners.append(listener)
   }
 
-  /// Starts dialing the other members.
   package func dialAll() {
     for peer in outgoing.values { peer.dial() }
     stallTimer = loop.scheduleRepeating(every: .seconds(1)) { [self] in
@@ -168,7 +167,6 @@ package final class PeerTransport: Network {
 
   func isConnected(to peer: NodeID) -> Bool { outgoing[peer]?.isConnected ?? false }
 
-  /// The number of peers with an established outgoing connection.
   package var connectedCount: Int { outgoing.values.count { $0.isConnected } }
 
   package func close() {

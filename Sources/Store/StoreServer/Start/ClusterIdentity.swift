@@ -69,7 +69,6 @@ extension ClusterIdentity {
 
   // MARK: - The file
 
-  /// Reads the file, or returns nil if it does not exist.
   static func read(in directory: String, named name: String = "peers") throws(StartError)
     -> ClusterIdentity?
   {

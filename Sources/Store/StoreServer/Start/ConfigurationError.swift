@@ -3,8 +3,7 @@ public import StoreServerCore
 
 /// An invalid member configuration.
 public enum ConfigurationError: Error, Equatable, Sendable {
-  /// An error in the compaction retention, from Go's time.ParseDuration or from this store's own
-  /// checks.
+  /// An invalid compaction retention, per Go's time.ParseDuration or this store's checks.
   public enum RetentionError: Equatable, Sendable {
     case invalidDuration(String)
     case missingUnit(String)
@@ -41,7 +40,6 @@ public enum ConfigurationError: Error, Equatable, Sendable {
 }
 
 extension MemberURL {
-  /// Reads the URL of a flag.
   init(flag text: String) throws(ConfigurationError) {
     do throws(MemberURLError) {
       try self.init(parsing: text)

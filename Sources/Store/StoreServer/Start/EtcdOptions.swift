@@ -5,8 +5,7 @@ import Linux
 /// Handles the etcd flags and configuration file keys that this store accepts in addition to its
 /// own.
 public enum EtcdOptions {
-  /// The flags that are ignored, because they tune features that this store lacks or always
-  /// enables.
+  /// Ignored flags, which tune features that this store lacks or always enables.
   static let ignoredFlags: KeyValuePairs<String, FlagSet.Kind> = [
     "backend-batch-interval": .text, "backend-batch-limit": .text,
     "backend-bbolt-freelist-type": .text, "compaction-batch-limit": .text,

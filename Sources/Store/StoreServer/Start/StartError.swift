@@ -176,7 +176,6 @@ extension StartError {
     }
   }
 
-  /// The message for a disk error.
   static func text(of error: DiskError, _ directory: String) -> String {
     switch error {
     case .noSpace(let file):

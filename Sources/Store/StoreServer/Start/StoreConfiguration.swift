@@ -24,7 +24,6 @@ public struct StoreConfiguration: Equatable, Sendable {
   /// Messages about other settings that have no effect, for the log.
   public internal(set) var warnings: [String]
   public let clusterToken: String
-  /// The duration of one Raft tick.
   public let heartbeatInterval: Duration
   /// The election timeout in ticks, at least 5.
   public let electionTicks: Int
@@ -40,7 +39,6 @@ public struct StoreConfiguration: Equatable, Sendable {
   let gateway: GatewayOptions
   let auth: AuthOptions
   public let transactionOperationsMax: Int
-  /// The maximum size of an encoded request.
   public let requestBytesMax: Int
   public let streamsPerConnectionMax: Int
   public let watchProgressInterval: Duration

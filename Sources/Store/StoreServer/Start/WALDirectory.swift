@@ -187,7 +187,6 @@ struct WALDirectory: Equatable, Sendable {
 
   private static func newID() -> Bytes { Bytes(Hex.digits(Machine.randomWord()) + "\n") }
 
-  /// Returns the ID that a data or WAL directory has, if any.
   static func id(in directory: String) throws(StartError) -> Bytes? {
     try read("\(directory)/\(idFile)")
   }

@@ -48,7 +48,6 @@ extension MemberConfiguration {
     }
   }
 
-  /// Decrypts an entry that `encrypted` returned.
   func decrypted(_ entry: Entry) throws(MemberError) -> Entry {
     guard Encryption.keyName(of: entry.payload) != nil else { return entry }
     let payload = try encryption.open(entry.payload, of: wal.directory, part: " \(entry.id)")

@@ -31,8 +31,7 @@ struct CheckpointState {
   var inProgress: InProgress?
   /// The value of `log.flushedBytes` when the latest checkpoint started.
   var logBytesAtStart: UInt64 = 0
-  /// Whether a new checkpoint is needed early, for example because a compaction rewrote its
-  /// segments.
+  /// Whether a checkpoint is needed early, for example after a compaction rewrote segments.
   var isRequested = false
   /// The segments that have a file on disk.
   var files: Set<SegmentID>

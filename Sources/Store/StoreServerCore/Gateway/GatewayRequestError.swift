@@ -19,7 +19,6 @@ public struct GatewayRequestError: Error, Equatable, Sendable {
   public let reason: Reason
   /// The number of bytes of the body that were read.
   public let offset: Int
-  /// The innermost field that was being read.
   public var field: String?
 
   /// The status for the client. It contains no value from the request, which may be a password.

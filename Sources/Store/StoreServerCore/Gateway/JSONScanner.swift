@@ -38,7 +38,6 @@ struct JSONScanner {
 
   mutating func isNext(_ character: Unicode.Scalar) -> Bool { peek() == UInt8(ascii: character) }
 
-  /// Consumes the character if it is the next token.
   mutating func accept(_ character: Unicode.Scalar) -> Bool {
     isNext(character) && acceptAdjacent(character)
   }

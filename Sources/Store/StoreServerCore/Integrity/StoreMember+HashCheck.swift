@@ -110,7 +110,6 @@ extension StoreMember {
     }
   }
 
-  /// Hashes the next slice of the data.
   mutating func continueHashCheck() {
     guard !hashCheck.computations.isEmpty else { return }
     hashCheck.computations[0].reading.advance(bytesMax: configuration.limits.readBytesPerStep / 2)

@@ -3,7 +3,6 @@ import Raft
 
 /// The durable term and log index of a member. Neither decreases unless the disk is rolled back.
 struct DiskPosition: Equatable {
-  /// The durable term.
   var term = Term.zero
   /// A durable log index. In a watermark it is also committed, so no leader can truncate it.
   var index = LogIndex.zero

@@ -10,7 +10,6 @@ import Raft
 /// loses the quorum, even with a wrong address.
 struct MembershipValidator {
   var memberList: MemberList
-  /// The voters in the current Raft configuration.
   var voters: [NodeID]
   /// The members that have published their names.
   var started: Set<NodeID>
@@ -23,8 +22,7 @@ struct MembershipValidator {
   /// The maximum number of members: far more than Raft handles well, and fewer than a configuration
   /// can encode.
   static let membersMax = 32
-  /// The number of removed members whose URLs are retained, because their removal may still be in
-  /// progress.
+  /// The number of removed members whose URLs are kept, as their removal may be in progress.
   private static let removedURLsMax = 8
 
   /// Returns the member list after a change. The rules are those of etcd's

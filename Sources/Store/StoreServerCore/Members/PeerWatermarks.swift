@@ -3,8 +3,8 @@ public import Raft
 
 /// The last disk watermark that each peer has reported.
 ///
-/// The file `watermarks` is little-endian: magic `KEELPRM\n`, version u32, CRC-32C u32 of the rest,
-/// a count (u8), and for each peer its ID, incarnation, term and index (u64 each). It is written in
+/// The file `promises` is little-endian: magic `KEELPRM\n`, version u32, CRC-32C u32 of the rest, a
+/// count (u8), and for each peer its ID, incarnation, term and index (u64 each). It is written in
 /// place, and trailing bytes are ignored. An unreadable file counts as empty, which only disables
 /// rollback detection until the peers report again.
 public struct PeerWatermarks {

@@ -26,7 +26,6 @@ extension StoreMember {
 
   var isLearner: Bool { membership.memberList[configuration.id]?.isLearner ?? false }
 
-  /// Returns the record that a member has published about itself.
   func publishedRecord(of id: NodeID) -> MemberRecord? {
     let published = keySpace.memberAttributes.first { $0.member == id }
     return published.flatMap { MemberRecord(decoding: $0.record) }

@@ -41,7 +41,6 @@ public struct Application: Sendable {
   public var service: ObjectAddress { address("v1", "Service") }
   public var ingress: ObjectAddress { address("networking.k8s.io/v1", "Ingress") }
 
-  /// Returns the writes that create or update the objects.
   public func writes(image: String) -> [APIWrite] {
     let pod: JSONValue = [
       "metadata": ["labels": labels], "spec": ["containers": [container(image: image)]],

@@ -51,7 +51,6 @@ public struct Pipeline: Sendable {
     return delivery + (spec.at("deploy", "approval") == "Manual" ? [.approve, .deploy] : [.deploy])
   }
 
-  /// The Git ref of the branch head.
   var head: String { spec.at("source", "branch").string.map { "refs/heads/" + $0 } ?? "HEAD" }
 
   /// The interval between polls of the repository. 0 disables polling.
@@ -96,7 +95,6 @@ public struct Pipeline: Sendable {
 }
 
 extension JSONValue {
-  /// The fields that make this object the owner of another object.
   var ownerMetadata: JSONValue { ["metadata": ["ownerReferences": asOwner]] }
 
   /// Returns the name of a Job of this object. A UID prefix distinguishes it from the Job of a

@@ -77,7 +77,6 @@ public struct StageRecord: Hashable, Sendable {
     endTime = json["endTime"]?.string.flatMap(WallTime.init(rfc3339:))
   }
 
-  /// The stage's duration, or nil until it has finished.
   public var duration: Duration? {
     guard let startTime, let endTime else { return nil }
     return .milliseconds(max(0, endTime.milliseconds - startTime.milliseconds))

@@ -6,7 +6,6 @@ import ReconcilerKit
 
 /// Finds the Services of a rollout, and the rollouts of a Service.
 extension RolloutPair {
-  /// Returns whether a Rollout is rolling out a new version.
   static func isInProgress(_ rollout: StoredObject) -> Bool {
     rollout.json["status"].flatMap(RolloutProgress.init(status:))?.attempt != nil
   }

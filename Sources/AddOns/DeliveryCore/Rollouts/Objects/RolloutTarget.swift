@@ -21,7 +21,6 @@ struct RolloutTarget {
   struct ReplicaSet {
     let name: String
     let hash: String
-    /// The desired number of pods.
     var replicas: Int64 = 0
     var available: Int64 = 0
     var hasPods = false

@@ -9,7 +9,6 @@ enum Measurement: Hashable {
 /// One gate of an attempt, and the results of its measurements.
 struct GateRun: Hashable {
   let gate: Gate
-  /// The time of the next measurement.
   var due: WallTime
   var passes = 0
   var failures = 0

@@ -10,7 +10,6 @@ public enum RolloutRequest: String, Sendable {
   /// Starts the version that was rolled back again, from the first step.
   case retry
 
-  /// Returns the reason why the request would have no effect on this Rollout, or nil.
   public func rejectionReason(to rollout: JSONValue) -> String? {
     let progress = rollout["status"].flatMap(RolloutProgress.init(status:))
     if let attempt = progress?.attempt {

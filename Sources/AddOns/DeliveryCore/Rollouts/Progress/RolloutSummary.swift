@@ -17,7 +17,6 @@ public struct RolloutSummary: Hashable, Sendable {
   /// Clients of other versions match this suffix of the status message, so it must not change.
   fileprivate static let promotionSuffix = "for keelson rollout promote"
 
-  /// Returns whether a status message describes a pause that needs manual promotion.
   public static func needsPromotion(_ message: String?) -> Bool {
     message?.hasSuffix(promotionSuffix) == true
   }

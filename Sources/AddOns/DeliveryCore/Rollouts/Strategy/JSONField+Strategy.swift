@@ -1,7 +1,6 @@
 import Base
 import JSON
 
-/// Accessors for the fields of a rollout strategy.
 extension JSONField {
   private static let entriesMax = 100
   private static let durationMax = Duration.seconds(30 * 86_400)

@@ -60,7 +60,6 @@ public struct ComposeField: Sendable {
     }
   }
 
-  /// The members of a mapping, or an empty array for other values.
   public var members: [ComposeField] {
     if case .mapping(let members) = content { members } else { [] }
   }
@@ -86,7 +85,6 @@ public struct ComposeField: Sendable {
     return field
   }
 
-  /// Replaces the member, if it exists, with the result of `change`.
   mutating func edit(
     _ name: String, _ change: (ComposeField) throws(ComposeFinding) -> ComposeField
   ) throws(ComposeFinding) {

@@ -4,7 +4,6 @@ import JSON
 /// Replaces `$NAME` and `${NAME:-default}` (Compose specification, "Interpolation").
 struct Variables {
   var values: [String: String]
-  /// The warnings about variables that were used but not set.
   var warnings: [ComposeFinding] = []
 
   private static let depthMax = 32

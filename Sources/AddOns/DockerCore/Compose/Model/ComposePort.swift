@@ -4,7 +4,6 @@ import JSON
 /// A container port, and the host port on which it is published.
 public struct ComposePort: Hashable, Sendable {
   public let target: Int
-  /// The host port, or the first port of a range. If nil, the cluster chooses one.
   public let published: Int?
   /// The host address, or nil for all addresses.
   public let hostAddress: String?

@@ -5,7 +5,6 @@ import Objects
 
 /// One service of a project: its image, replica count and configuration.
 public struct Service: Sendable {
-  /// The service as written, with source locations.
   public let field: ComposeField
   /// The image. It may be nil until the service is built.
   public var image: String?

@@ -6,7 +6,6 @@ import KubeClientCore
 public struct Translation: Sendable {
   public var project: Project
   public var namespace: String
-  /// The contents of secrets and configs.
   public var files: [FileObject: Bytes] = [:]
   /// The node for all pods. It has the files of bind mounts and publishes the ports.
   public var node: HostNode?
@@ -49,7 +48,6 @@ public struct Translation: Sendable {
     [ComposeMetadata.project: project.name, ComposeMetadata.service: service.objectName]
   }
 
-  /// Returns the service's Deployment, StatefulSet or Job.
   public func workload(of service: Service) -> JSONValue {
     let isJob = project.isJob(service)
     let template = podTemplate(of: service)

@@ -47,7 +47,6 @@ extension ProjectInventory {
     }
   }
 
-  /// Returns the service's existing workload.
   func workload(of service: Service) -> ObjectAddress? {
     workloadAddresses(named: service.objectName).first(where: objects.keys.contains)
   }

@@ -57,7 +57,6 @@ public struct ProjectInventory: Sendable {
       .map { ObjectAddress($0, $1, namespace: project, name: name) }
   }
 
-  /// Whether the project has an active Deployment or StatefulSet.
   public var hasServer: Bool { workloads.contains { !$0.isJob && $0.isActive } }
 
   public func has(_ object: JSONValue) -> Bool {
@@ -152,7 +151,6 @@ public struct ProjectInventory: Sendable {
     return service.replicas == 0 ? [] : mounts.distinct(by: \.volume)
   }
 
-  /// Returns the replica count of the service's existing workload, or 0.
   func replicas(of service: Service) -> Int {
     let spec = workload(of: service).flatMap { objects[$0]?["spec"] } ?? [:]
     return Int(spec["replicas"]?.int64 ?? spec["completions"]?.int64 ?? 0)

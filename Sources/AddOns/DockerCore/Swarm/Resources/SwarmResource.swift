@@ -12,7 +12,6 @@ public protocol SwarmResource: Sendable {
   /// The keys that `--filter` accepts in addition to `id`, `name` and `label`. Each returns the
   /// value to compare.
   static var filters: [String: (Self) -> String] { get }
-  /// Returns the fields that `--format` may name.
   func row(now: WallTime) -> [String: String]
 }
 

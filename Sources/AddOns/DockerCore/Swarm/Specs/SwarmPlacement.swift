@@ -29,7 +29,6 @@ struct SwarmPlacement {
     }
   }
 
-  /// Returns whether an active node meets all constraints.
   func isPossible(among nodes: [SwarmNode]) -> Bool {
     let requirements = constraints.map { $0.requirement(among: nodes) }
     return nodes.contains { node in

@@ -50,7 +50,6 @@ public struct SwarmServiceSpec: Hashable, Sendable {
       && object.objectLabels[ComposeMetadata.service] == ObjectName.label(key)
   }
 
-  /// Returns the names of the secrets or configs that the service mounts.
   public func files(_ kind: SwarmFile.Kind) -> [String] {
     settings[at: kind.section].elements.map { $0[at: "source"].plainText }
   }

@@ -11,7 +11,6 @@ public struct MarathonResponse: Sendable {
   public internal(set) var writes: [APIWrite] = []
   public internal(set) var status: StatusCode
   public internal(set) var fields: HeaderFields = ["content-type": "application/json"]
-  /// The body, or null for no body.
   var json: JSONValue
 
   init(_ json: JSONValue, status: StatusCode = .ok, writes: [APIWrite] = []) {

@@ -7,9 +7,7 @@ struct MarathonPort: Equatable {
   let name: String?
   /// `TCP`, `UDP` or both.
   let protocols: [String]
-  /// The port of the app's Service.
   let service: Int
-  /// The port on which the task listens.
   let container: Int
   /// The host port that the task's node forwards.
   let host: Int?

@@ -11,7 +11,6 @@ struct PathID: Hashable, Comparable, CustomStringConvertible {
 
   private init(segments: [Substring]) { description = "/" + segments.joined(separator: "/") }
 
-  /// Resolves a path that may be relative to `base`. Returns nil if it violates `rule`.
   init?(_ text: String, in base: PathID = .root) {
     var segments = text.hasPrefix(bytes: "/") ? [] : base.segments
     for segment in text.split(byte: "/") where segment != "." {

@@ -71,6 +71,5 @@ extension FollowedCollection {
 }
 
 extension JSONValue {
-  /// The ID of the app that owns the object.
   var appID: PathID? { annotation(AppWorkload.MetadataKey.id).flatMap { PathID($0) } }
 }

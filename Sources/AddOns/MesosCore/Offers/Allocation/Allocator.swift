@@ -9,7 +9,6 @@ struct Allocator {
   /// A framework that wants offers.
   struct Candidate {
     let id: String
-    /// The total resources of the framework's tasks and open offers.
     var allocated = Resources.zero
     /// The resources that the framework has declined, by node. It gets another offer only if more
     /// are free.
@@ -19,8 +18,7 @@ struct Allocator {
     var isIdle = false
   }
 
-  /// Returns the framework that gets the offer, or nil if the offer is too small or all frameworks
-  /// have declined it.
+  /// Returns the framework that gets the offer, or nil if it is too small or all have declined it.
   mutating func allocate(_ free: Resources, on node: String) -> String? {
     guard free.covers(OfferLimits.offerMin) else { return nil }
     let eligible = candidates.indices.filter { candidates[$0].declined[node]?.covers(free) != true }

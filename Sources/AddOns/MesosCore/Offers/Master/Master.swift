@@ -37,7 +37,6 @@ public struct Master: Controller {
     random = PRNG(seed: seed)
   }
 
-  /// Removes and returns the effects of calls and decisions, in order.
   public mutating func takeEffects() -> [Effect] {
     defer { effects = [] }
     return effects

@@ -3,7 +3,6 @@ struct TaskStatus: Equatable {
   var state: State
   var reason: Reason?
   var message: String?
-  /// The IP address of the task's pod.
   var address: String?
 
   enum State: String {

@@ -27,7 +27,6 @@ public struct Integration: Sendable {
     case email(EmailMessage)
   }
 
-  /// The result of sending one notification.
   public enum DeliveryResult: Sendable, Equatable {
     case status(Int)
     /// The server has failed, and has specified a delay in `Retry-After`.

@@ -36,7 +36,6 @@ struct Outbox: Sendable {
     queuedBytes = messages.reduce(0) { $0 + $1.utf8.count }
   }
 
-  /// The time at which the next message is sent.
   var due: Int64? { isPosting || messages.isEmpty ? nil : retryAt }
 
   /// Queues a message for each group that has changed since its last notification, or is due for a

@@ -8,7 +8,6 @@ public struct GroupEvaluation: Sendable {
   let time: Int64
   let externalURL: String
 
-  /// The result of an evaluation, which goes back to the `Ruler`.
   public struct Outcome: Sendable {
     let groupKey: String
     let state: GroupState

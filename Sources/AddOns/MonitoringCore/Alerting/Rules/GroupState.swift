@@ -3,7 +3,6 @@ import PromQL
 
 /// The state that a rule group keeps between evaluations.
 struct GroupState: Sendable {
-  /// The state of each rule, by rule key.
   var rules: [String: RuleState] = [:]
   /// The time of the last evaluation, in milliseconds since 1970.
   var evaluatedAt: Int64?

@@ -21,7 +21,6 @@ struct ExpositionReader {
     if page.starts(with: [0xEF, 0xBB, 0xBF]) { offset = 3 }
   }
 
-  /// Returns the next line, or nil at the end of the input.
   mutating func next() throws(SyntaxProblem) -> Line? {
     while offset < page.count {
       lineNumber += 1

@@ -15,7 +15,6 @@ struct ClaimRestore {
     flags.declare("node", .text, help: "node that gets the data of --claim (default: its node)")
   }
 
-  /// Returns nil without `--claim`.
   init?(_ values: FlagValues) throws {
     (claims, self.values) = (try ClaimName.parse(values.repeated("claim")), values)
     guard !claims.isEmpty else {

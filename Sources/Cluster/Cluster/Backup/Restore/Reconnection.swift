@@ -132,7 +132,6 @@ struct Reconnection {
 }
 
 extension FlagSet {
-  /// Declares `keelson up --server`.
   mutating func declareServer() {
     declare(
       "server", .text,

@@ -27,7 +27,6 @@ enum S3Flags {
       && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_".contains($0)) }
   }
 
-  /// Returns nil if the argument is not an `s3://` URL.
   static func location(_ argument: String) throws -> S3Location? {
     guard argument.hasPrefix(bytes: S3Location.scheme) else { return nil }
     guard let location = S3Location(argument) else {
@@ -95,7 +94,6 @@ enum S3Flags {
     return contents
   }
 
-  /// Returns the first of the variables that is set and not empty.
   private static func variable(_ names: String...) -> String? {
     names.compactMap(Machine.environmentValue).first { !$0.isEmpty }
   }

@@ -77,7 +77,6 @@ final class AddressConflictDetector: EventSource {
 }
 
 extension NetworkLink {
-  /// Returns the interface that has an address.
   static func with(_ address: IPv4Address) throws(Errno) -> NetworkLink {
     var kernel = try NetlinkSocket(.route)
     guard let entry = try kernel.addresses(.v4).first(where: { $0.address == .v4(address) }) else {

@@ -72,7 +72,6 @@ actor HostAgent: LoopActor {
     self.updatePeers = updatePeers
   }
 
-  /// Runs all jobs until the process exits.
   func run() async {
     await withDiscardingTaskGroup { group in
       for job in Job.allCases { group.addTask { await self.runJob(job) } }

@@ -23,7 +23,6 @@ struct APIVirtualIP {
     get throws(Errno) { try entry(of: address) != nil }
   }
 
-  /// Returns the interface that has the host's own address.
   func link() throws(Errno) -> NetworkLink { try .with(hostAddress) }
 
   /// Adds the address to the host's interface if it is missing, and optionally announces it by ARP.

@@ -188,7 +188,6 @@ struct HostPreflight {
 }
 
 extension FlagSet {
-  /// Declares the flags of `init` and `join` that identify this host.
   mutating func declareHost(roles: String) {
     declare("name", .text, help: "name of this host and its Node (default: the hostname)")
     declare(
@@ -210,7 +209,6 @@ extension FlagValues {
     return roles
   }
 
-  /// Returns nil if the flag is not set.
   func address(_ name: String) throws(BadFlag) -> IPv4Address? {
     guard isGiven(name) else { return nil }
     guard let address = IPv4Address(text(name)) else {

@@ -131,7 +131,6 @@ struct JoinTokenIssuer {
 }
 
 extension JoinToken {
-  /// Finds the token in the output of `keelson token create`.
   init(in text: String) throws {
     guard
       let token = text.split(whereSeparator: \.isWhitespace).compactMap({ JoinToken(String($0)) })

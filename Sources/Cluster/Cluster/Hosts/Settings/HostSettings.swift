@@ -89,7 +89,6 @@ struct HostSettings {
     try plan.settingValues.merging(files().mapValues(SettingKey.value(ofFile:))) { $1 }
   }
 
-  /// Returns the contents of the files that exist.
   func files() throws -> [String: Bytes] {
     try SettingKey.files.keys.reduce(into: [:]) { files, name in
       let path = "\(directory.path)/\(name)"

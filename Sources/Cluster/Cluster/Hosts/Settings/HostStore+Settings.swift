@@ -20,7 +20,6 @@ struct SealedSettings: Hashable, Sendable {
       .seal(Bytes(settings.json.text()), context: Self.context)
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue?) {
     guard let id = json?["id"]?.string, let sealed = json?["sealed"]?.string.flatMap(Base64.decode)
     else { return nil }

@@ -56,7 +56,6 @@ struct Demo {
     printOutput(TextTable.indented.text(timings.rows), terminator: "")
   }
 
-  /// The duration of each demo step.
   struct Timings {
     private(set) var rows: [[String]] = []
 

@@ -142,7 +142,6 @@ struct ClusterNetwork {
 }
 
 extension ClusterPlan {
-  /// Returns the cluster's network, or nil if it is disabled.
   func activeNetwork(in directory: ClusterDirectory) -> ClusterNetwork? {
     network.isOn ? ClusterNetwork(self, directory: directory) : nil
   }

@@ -12,7 +12,6 @@ struct IPv6Plan: Hashable, Sendable {
 
   init() {}
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue) {
     guard let pods = json["clusterCIDR"]?.string.flatMap({ IPRange($0) }), pods.family == .v6,
       let nodes = json["nodeCIDR"]?.string.flatMap({ IPRange($0) }), nodes.family == .v6

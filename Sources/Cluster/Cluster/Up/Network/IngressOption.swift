@@ -24,7 +24,6 @@ struct IngressOption {
         + "edge=true (default: keep the current setting; off for a new cluster)")
   }
 
-  /// Returns nil if the flag is not set.
   init?(_ values: FlagValues) throws(BadFlag) {
     guard values.isGiven("ingress") else { return nil }
     let text = values.text("ingress")

@@ -79,14 +79,12 @@ extension FlagSet {
 }
 
 extension FlagValues {
-  /// The values of `--dns-stub-domain`, or nil if the flag is not given.
   func stubDomains() throws(BadFlag) -> [String]? {
     guard isGiven("dns-stub-domain") else { return nil }
     let texts = list("dns-stub-domain").filter { !$0.isEmpty }
     return try StubDomain.all(texts, flag: "dns-stub-domain").map(\.description)
   }
 
-  /// The value of `--external-address`, or nil if the flag is not given.
   func externalAddress() throws(BadFlag) -> IPv4Address?? {
     guard isGiven("external-address") else { return nil }
     if text("external-address") == "none" { return .some(nil) }
@@ -97,7 +95,6 @@ extension FlagValues {
     return address
   }
 
-  /// The value of `--firewall-rules`, or nil if the flag is not given.
   func addsFirewallRules() throws(BadFlag) -> Bool? {
     isGiven("firewall-rules") ? try isOn("firewall-rules") : nil
   }

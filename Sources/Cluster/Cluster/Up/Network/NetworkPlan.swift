@@ -30,7 +30,6 @@ struct NetworkPlan: Hashable, Sendable {
 
   init() {}
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue) {
     guard let isOn = json["isOn"]?.bool,
       let range = json["nodeCIDR"]?.string.flatMap({ IPv4Range($0) }),

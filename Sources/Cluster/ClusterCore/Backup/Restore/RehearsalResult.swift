@@ -19,7 +19,6 @@ public struct RehearsalResult: Hashable, Sendable {
     self.message = String(message.prefix(1000)).printable
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let outcome = json?["outcome"]?.string.flatMap(Outcome.init),
       let time = json?["time"]?.string.flatMap({ WallTime(rfc3339: $0) })

@@ -14,7 +14,6 @@ public struct RestoreJournal: Hashable, Sendable {
     (self.archive, self.isNewHost) = (archive, isNewHost)
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let archive = json?["archive"]?.string, let isNewHost = json?["isNewHost"]?.bool else {
       return nil

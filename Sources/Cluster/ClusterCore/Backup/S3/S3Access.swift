@@ -20,7 +20,6 @@ public struct S3Access: Hashable, Sendable {
     self.secretAccessKey = secretAccessKey
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   init?(_ json: JSONValue?) {
     guard let endpoint = json?["endpoint"]?.string, let region = json?["region"]?.string,
       let id = json?["accessKeyID"]?.string, let secret = json?["secretAccessKey"]?.string

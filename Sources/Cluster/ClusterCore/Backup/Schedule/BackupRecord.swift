@@ -17,7 +17,6 @@ public struct BackupRecord: Hashable, Sendable {
   /// The value of `BackupSettings.isPaused`.
   public var isPaused = false
 
-  /// A backup that was written and verified.
   public struct Success: Hashable, Sendable {
     public let time: WallTime
     /// A path on the host, or an `s3://` URL.
@@ -42,7 +41,6 @@ public struct BackupRecord: Hashable, Sendable {
     }
   }
 
-  /// A failed backup.
   public struct Failure: Hashable, Sendable {
     public let time: WallTime
     public let message: String
@@ -68,7 +66,6 @@ public struct BackupRecord: Hashable, Sendable {
     self.since = since
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let host = json?["host"]?.string, let since = Self.time(json?["since"]) else {
       return nil

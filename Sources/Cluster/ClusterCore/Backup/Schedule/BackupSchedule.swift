@@ -146,7 +146,6 @@ public struct BackupSchedule: Hashable, Sendable {
     return elapsed > .zero - clockTolerance && elapsed < duration
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let record = BackupRecord(json?["record"]) else { return nil }
     self.record = record

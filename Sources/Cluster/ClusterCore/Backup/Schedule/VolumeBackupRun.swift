@@ -27,7 +27,6 @@ public struct VolumeBackupRun: Hashable, Sendable {
     recentHosts.firstIndex(of: name).map { recentHosts.count - $0 } ?? 0
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let host = json?["host"]?.string,
       let started = json?["started"]?.string.flatMap({ WallTime(rfc3339: $0) })

@@ -42,7 +42,6 @@ public struct VolumeIndex: Hashable, Sendable {
 
   public init() {}
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let entries = json?["volumes"]?.array else { return nil }
     for entry in entries {

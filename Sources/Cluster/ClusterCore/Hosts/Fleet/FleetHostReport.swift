@@ -17,7 +17,6 @@ public struct FleetHostReport: Hashable, Sendable {
     self.cluster = cluster
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let host = Host(json?["host"]), let cluster = json?["cluster"]?.string else { return nil }
     func names(_ field: String) -> [String] { (json?[field]?.array ?? []).compactMap(\.string) }

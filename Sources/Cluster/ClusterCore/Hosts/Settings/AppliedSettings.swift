@@ -40,7 +40,6 @@ public struct AppliedSettings: Hashable, Sendable {
       && settings.compare(with: local, inherited: inherited).changes.isEmpty
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let settings = ClusterSettings(json?["settings"]),
       let members = json?["inherited"]?.object?.members

@@ -23,7 +23,6 @@ public struct ClusterSettings: Hashable, Sendable {
     values[key] = value
   }
 
-  /// Returns the settings without these keys.
   public func excluding(_ keys: [String]) -> ClusterSettings {
     var settings = self
     for key in keys {
@@ -50,7 +49,6 @@ public struct ClusterSettings: Hashable, Sendable {
     return result
   }
 
-  /// Decodes the format of `json`. Fails if the value is malformed.
   public init?(_ json: JSONValue?) {
     guard let id = json?["id"]?.string, let values = Self.strings(json?["values"]),
       let originals = Self.strings(json?["originals"]), let files = Self.strings(json?["files"])

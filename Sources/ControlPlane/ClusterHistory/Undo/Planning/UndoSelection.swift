@@ -10,7 +10,6 @@ import Registry
 struct UndoSelection {
   typealias Entry = HistoryIndex.Entry
 
-  /// The selected entries by their position in the index.
   private var entries: [Int32: Entry] = [:]
   private(set) var firstEntries: [ObjectKey: Entry] = [:]
   private var firstRevision = Int64.max

@@ -54,7 +54,6 @@ public struct AdmissionExpression: Sendable {
     if case .success(let expression) = compiled { expression } else { nil }
   }
 
-  /// Whether the expression reads `authorizer`, which only an API server can evaluate.
   var usesAuthorizer: Bool {
     expression?.variables.contains { $0.hasPrefix("authorizer") } ?? false
   }

@@ -17,7 +17,6 @@ public struct Policy: Sendable {
   public let isReinvoked: Bool
   /// The policy's kind, for messages.
   public let kindName: String
-  /// Whether any expression reads `authorizer`.
   public let usesAuthorizer: Bool
 
   public struct Validation: Sendable {

@@ -54,7 +54,6 @@ public struct PolicyDecisions {
     deny(Failure(message: message), policy, binding)
   }
 
-  /// Records that a mutation has failed.
   public mutating func recordMutationFailure(
     _ policy: Policy, _ binding: PolicyBinding, _ failure: ExpressionFailure
   ) {

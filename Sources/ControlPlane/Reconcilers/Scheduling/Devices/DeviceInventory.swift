@@ -7,13 +7,11 @@ struct OfferedDevice {
   let id: ID
   let view: ResourceV1.Device
   let input: DeviceSelector.Input
-  /// The only node that can use the device, if there is one.
   let node: String?
   /// The nodes that can use the device; nil for all.
   let term: CoreV1.NodeSelectorTerm?
   /// The amounts of the pool's counters that the device consumes, in thousandths.
   let consumption: [ID: Int128]
-  /// Whether a stored claim has the device.
   var isAllocated = false
 
   /// The name of a device or a counter.

@@ -50,7 +50,6 @@ struct DeviceRequestOption {
     }
   }
 
-  /// Returns whether a list of request names includes this option. An empty list includes all.
   func isCovered(by names: [String]) -> Bool {
     names.isEmpty || names.contains { $0 == name || name.hasPrefix(bytes: $0 + "/") }
   }

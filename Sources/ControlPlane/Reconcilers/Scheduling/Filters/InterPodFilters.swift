@@ -2,7 +2,6 @@ import Objects
 
 /// The filters that depend on the placement of other pods: PodTopologySpread and InterPodAffinity.
 enum InterPodFilters {
-  /// Returns the failure of the first filter that fails, or nil if the node passes.
   static func failure(in topology: TopologyCounts, by node: NodeState) -> FilterFailure? {
     topology.isEmpty ? nil : podTopologySpread(topology, node) ?? interPodAffinity(topology, node)
   }

@@ -27,7 +27,6 @@ struct NodeFilters {
     return last.map { [$0] } ?? []
   }
 
-  /// Returns the failures of all filters.
   func allFailures(by node: NodeState) -> [FilterFailure] {
     StaticFilters.allFailures(of: requirements, by: node)
       + ResourceFilters.allFailures(of: requirements, by: node)

@@ -21,7 +21,6 @@ struct Preemption {
     let isForced: Bool
   }
 
-  /// The reason why preemption fails on a node, or on all nodes.
   enum Failure: Error {
     case notHelpful
     case budget

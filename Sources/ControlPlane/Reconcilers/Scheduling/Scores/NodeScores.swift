@@ -60,7 +60,6 @@ struct NodeScores {
     return numbers.map { Score.share($0, of: most) }
   }
 
-  /// Counts the PreferNoSchedule taints that the pod does not tolerate.
   static func untoleratedTaints(_ pod: PodRequirements, _ node: NodeState) -> Int64 {
     Int64(
       node.info.taints.count { taint in
@@ -68,7 +67,6 @@ struct NodeScores {
       })
   }
 
-  /// Sums the weights of the preferred terms that the node matches.
   static func nodeAffinityWeight(_ pod: PodRequirements, _ node: NodeState) -> Int64 {
     pod.preferredNodes.reduce(0) { $1.term.matches(node.meta) ? $0 + $1.weight : $0 }
   }

@@ -76,7 +76,6 @@ struct NodeState {
     count(assigned.requirements)
   }
 
-  /// Removes and returns a pod, or returns nil if it is not on the node.
   mutating func remove(_ pod: StoreKey) -> AssignedPod? {
     guard let index = index(of: pod) else { return nil }
     let assigned = assignedPods.remove(at: index)

@@ -21,7 +21,6 @@ struct SchedulerSnapshot {
   private(set) var namespaceLabels: [String: [String: String]] = [:]
   /// The last readable state of the pods whose keys are unreadable. They keep running.
   private var unreadablePods: [StoreKey: AssignedPod] = [:]
-  /// Incremented with each change to a node.
   private(set) var version = 0
   /// The node indexes of the latest changes. The last one has the number `version`.
   private var journal: [Int] = []

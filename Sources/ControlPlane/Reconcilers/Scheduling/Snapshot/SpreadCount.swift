@@ -11,7 +11,6 @@ struct SpreadCount {
   private(set) var byDomain: [String: Int64] = [:]
   /// The number of domains with each count.
   private var domainsByCount: [Int64: Int64] = [:]
-  /// The lowest count of any domain.
   private(set) var minimum: Int64 = 0
 
   /// Returns an empty count for each constraint of a pod.

@@ -35,7 +35,6 @@ struct TopologyCounts {
 
   private typealias Relation = (role: Role, topologyKey: String, weight: Int64)
 
-  /// Creates an instance with no pods counted.
   init(of own: PodClass, namespaceLabels: [String: [String: String]]) {
     (self.own, self.namespaceLabels) = (own, namespaceLabels)
   }

@@ -29,7 +29,6 @@ struct VolumeFilter {
   /// Whether all claims are bound, so that the pod can be bound.
   var isReady: Bool { claimStates.allSatisfy { if case .bound = $0.need { true } else { false } } }
 
-  /// The volumes that the claims have already.
   var volumes: [PersistentVolume] {
     claimStates.compactMap { _, claimState in
       switch claimState {

@@ -6,7 +6,6 @@ import ReconcilerKit
 /// allows.
 struct VolumeLimits {
   private let view: ClusterView
-  /// The pod's claims by driver.
   private let claims: [String: [ObjectKey]]
 
   /// Returns nil if no limit can apply to the pod.

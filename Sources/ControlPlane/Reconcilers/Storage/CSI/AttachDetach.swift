@@ -57,7 +57,6 @@ public struct AttachDetach: Reconciler {
     .object(ObjectKey(.persistentVolume, name: volume.uniqueName))
   }
 
-  /// Returns the CSI volumes that an object refers to.
   private static func volumes(of object: StoredObject, in view: ClusterView) -> [CSIVolumeID] {
     var sources: [StoredObject?] = [object]
     switch object.objectKey?.kind {

@@ -144,7 +144,6 @@ struct NodeAttachment {
 
   // MARK: - Events
 
-  /// The events for errors that the driver or the node has reported.
   var failures: [PlannedEvent] {
     if let error = status?.attachError?.message ?? status?.detachError?.message {
       let verb = status?.attachError == nil ? "DetachVolume.Detach" : "AttachVolume.Attach"

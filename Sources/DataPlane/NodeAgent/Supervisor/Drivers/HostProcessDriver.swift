@@ -11,7 +11,6 @@ final class HostProcessDriver: ContainerDriver {
   private var gate: GatedProcess?
   private let oomScore: Int
 
-  /// How long to wait for killed processes to exit.
   private static let killTimeout = Duration.seconds(10)
 
   init(_ spec: ContainerSpec, in pod: PodDirectory, oomScore: Int) throws(HostFailure) {

@@ -50,7 +50,7 @@ final class RuncCall {
     return path + "/process.json"
   }
 
-  /// Runs a command that creates a process. `command` start with the runtime's subcommand.
+  /// Runs a command that creates a process. `command` starts with the runtime's subcommand.
   func start(
     _ command: [String], id: String, root: String, _ stdio: StandardIO,
     then completion: @escaping ContainerDriver.Completion

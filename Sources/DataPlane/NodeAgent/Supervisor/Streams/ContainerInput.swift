@@ -10,7 +10,6 @@ final class ContainerInput: EventSource {
   var onWritable: () -> Void = {}
   private(set) var isFull = false
   private let loop: EventLoop
-  /// Nil once it is closed.
   private var writer: SharedDescriptor?
   private var pending = Bytes()
   private var isEnding = false

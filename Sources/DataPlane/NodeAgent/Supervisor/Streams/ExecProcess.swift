@@ -68,7 +68,6 @@ final class ExecProcess: StreamTarget {
     if let session { session.targetIsReady() } else { hangUp() }
   }
 
-  /// Kills the command with its process group.
   func kill() {
     guard let pid else { return }
     context.tryOrLog("kill a command") { try Process.signalGroup(pid, .kill) }

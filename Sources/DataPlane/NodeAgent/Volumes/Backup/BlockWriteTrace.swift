@@ -8,7 +8,6 @@ struct TraceDirectory {
   /// Instances are global, and a host can have several nodes.
   private var prefix: String { "keelson-\(CRC32C.checksum(Bytes(path)))-" }
 
-  /// Returns the directory of a new instance.
   func makeInstance(_ name: String) throws(Errno) -> String {
     try Files.makeDirectories(path)
     if !Mounts.isMountPoint(path) { try Mounts.mount("tracefs", at: path, type: "tracefs") }

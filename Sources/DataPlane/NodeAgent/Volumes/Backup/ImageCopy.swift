@@ -78,7 +78,6 @@ final class ImageCopy: VolumeCopy {
     }
   }
 
-  /// Returns the number of bytes that had to be copied.
   private func copyPending(deadline: Instant?) throws(Errno) -> UInt64 {
     let blocks =
       if let written = try trace?.drainWrittenBlocks() { written } else { try usedBlocks() }

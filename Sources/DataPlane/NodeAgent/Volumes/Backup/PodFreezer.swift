@@ -49,7 +49,6 @@ struct PodFreezer: Hashable {
     thawTimes.with { $0[uid] }.map { $0 + duration >= Machine.now() } ?? false
   }
 
-  /// Freezes the pods, runs `body`, and thaws them.
   static func freezing(
     _ pods: Set<PodFreezer>, _ body: () throws(HostFailure) -> Void
   ) throws(HostFailure) {

@@ -18,7 +18,6 @@ final class ExternalVolumes: Sendable {
   /// The states by attachment name. CSI allows one call at a time for a volume, so each has a lock.
   private let states = Guarded([String: Guarded<State>]())
 
-  /// The in-memory state of a CSI volume.
   private struct State {
     var isStaged = false
     /// By mount point.
@@ -120,7 +119,6 @@ final class ExternalVolumes: Sendable {
 
   // MARK: - Unmounting
 
-  /// Unmounts all NFS and CSI volumes of a pod.
   func unmount(_ pod: PodDirectory) throws(HostFailure) {
     let records = MountRecords(of: pod)
     var failure: HostFailure?

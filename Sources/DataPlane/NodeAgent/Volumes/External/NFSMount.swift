@@ -6,7 +6,6 @@ import NodeAgentCore
 struct NFSMount {
   let path: String
 
-  /// Checks that the node can mount NFS.
   static func checkHost() throws(HostFailure) { _ = try VolumeProgram("mount.nfs") }
 
   func mount(_ export: String, options: [String], isReadOnly: Bool) throws(HostFailure) {

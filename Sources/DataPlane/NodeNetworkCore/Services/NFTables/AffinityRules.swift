@@ -33,7 +33,6 @@ enum AffinityRules {
       [.restoreDestination, .deleteElement(clients.key, in: clients)],
     ])
 
-  /// Returns the set of the frontends that have this affinity timeout.
   static func frontends(seconds: UInt32) -> NFTSet {
     NFTSet("affinity-\(seconds)s", key: FrontendKey.current)
   }

@@ -6,7 +6,6 @@ import Netlink
 ///
 /// Each distinct source range has one rule, and a set of the frontends that it may access.
 enum ClientRules {
-  /// The frontends that only some clients may use.
   static let restricted = NFTSet("restricted", key: FrontendKey.current)
 
   /// At this priority, a connection is already tracked, but not yet translated or rejected.

@@ -3,7 +3,6 @@ import Netlink
 
 /// The rules that immediately reject traffic that has no endpoint. Both backends need them.
 enum RejectRules {
-  /// The frontends that have no endpoints.
   static let noEndpoints = NFTSet("no-endpoints", key: FrontendKey.current)
 
   // IPVS handles packets at input priority 99 and output priority -99. Rejections run before it,

@@ -5,7 +5,6 @@ import Netlink
 ///
 /// They identify Service connections by their conntrack entries, so no packet mark is needed.
 enum SourceNATRules {
-  /// The frontends that preserve the client's source address.
   static let preservingSource = NFTSet("keeping-clients", key: FrontendKey.current)
   /// All other node ports and external IPs. Even pod traffic is masqueraded, because it may come
   /// from another node.

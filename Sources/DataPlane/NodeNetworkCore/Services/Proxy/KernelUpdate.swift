@@ -29,7 +29,6 @@ public struct KernelUpdate: Sendable {
 public struct KernelOutcome: Hashable, Sendable {
   /// The number of differences found in the kernel's state.
   public var differences = 0
-  /// Non-fatal problems, such as a node that has no route.
   public var problems: [String] = []
   /// The time at which the backend must next check a draining endpoint.
   public var drainDue: Instant?

@@ -6,10 +6,8 @@ struct PendingKernelChanges: Sendable {
   var hasNodeChanges = false
   /// Whether the complete table must be written, because the networks have changed.
   var needsRebuild = false
-  /// The revision of the newest batch.
   var revision: Int64?
   var wantsAcknowledgement = false
-  /// The index of each frontend in `changes`.
   private var indices: [Frontend: Int] = [:]
 
   var isEmpty: Bool { changes.isEmpty && revision == nil }

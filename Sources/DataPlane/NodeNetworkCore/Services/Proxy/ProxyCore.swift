@@ -34,7 +34,6 @@ public struct ProxyCore: Core, Sendable {
     let node: String
     let networks: [NodeNetwork]
     let mode: ProxyMode
-    /// The time between two checks for drift.
     let syncPeriod: Duration
     /// Whether the proxy has a store. Without one, it reports no status.
     let hasStore: Bool

@@ -16,7 +16,6 @@ public enum OverlayMode: String, CaseIterable, Sendable {
   /// The usual port, 51820, is left to a VPN that the host may already run.
   public static let wireGuardPort: UInt16 = 51871
 
-  /// The name of the tunnel device; nil without encapsulation.
   public var deviceName: String? {
     switch self {
     case .hostRoutes: nil

@@ -14,7 +14,6 @@ public struct NodeTable: Sendable {
 
   /// Receives the name of the Service whose rows are being computed.
   let crashContext = CrashContext()
-  /// The node's topology for each of its IP families.
   private var topologies: [NodeTopology]
   private let node: String
   private var services: [ServiceName: Entry] = [:]

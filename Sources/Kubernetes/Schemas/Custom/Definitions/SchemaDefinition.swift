@@ -79,7 +79,6 @@ extension JSONObject {
       || ![false, "", [], [:]].contains(value)
   }
 
-  /// The schemas under `properties`.
   var properties: [(name: String, schema: JSONObject)] {
     (self["properties"]?.object?.members ?? []).map { ($0.name, $0.value.object ?? JSONObject()) }
   }

@@ -5,7 +5,6 @@ import Objects
 
 /// A compiled entry of `x-kubernetes-validations`.
 struct ValidationRule: Sendable {
-  /// The source JSON of the entry.
   let source: JSONObject
   let test: Result<CELExpression, CompileFailure>
   let message: Result<CELExpression, CompileFailure>?

@@ -3,7 +3,7 @@ import JSON
 import ReconcilerKit
 
 /// A scenario for one controller in the `workloads` simulation. Each is listed in
-/// `WorkloadSimulation.stories`.
+/// `WorkloadSimulation.scenarios`.
 ///
 /// `reconcilers` lists only those under test. The scheduler, the pod, node, namespace and garbage
 /// collection reconcilers, and the `default` namespace are added automatically.

@@ -1,7 +1,6 @@
 import Base
 import ClusterCore
 
-/// Certificate renewal and CA rotation.
 extension ModelCluster {
   mutating func createCA(on host: Int) -> ModelCA {
     ModelCA(

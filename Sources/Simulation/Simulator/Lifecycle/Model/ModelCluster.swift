@@ -22,7 +22,6 @@ struct ModelCluster {
   var hasPassedRotationDeadline = false
   /// The host whose agent the last effect has restarted.
   var restartedAgent: Int?
-  /// The number of writes to `hosts` and `stores`.
   private(set) var changes = 0
   private var lastID = 0
 

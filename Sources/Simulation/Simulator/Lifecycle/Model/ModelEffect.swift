@@ -1,6 +1,6 @@
 /// One atomic action of a command or a host agent. A crash can follow each of them.
 struct ModelEffect {
-  /// The step of a plan, or a text. It describes the effect in a report.
+  /// The plan step or text that describes the effect in a report.
   let step: Any
   /// Returns the effects that come next, before all others that are waiting.
   let run: (inout ModelCluster) throws -> [ModelEffect]
@@ -20,7 +20,6 @@ struct ModelEffect {
 }
 
 extension Array {
-  /// Returns one effect for each step of a plan.
   func effects(_ perform: @escaping (inout ModelCluster, Element) throws -> [ModelEffect])
     -> [ModelEffect]
   {

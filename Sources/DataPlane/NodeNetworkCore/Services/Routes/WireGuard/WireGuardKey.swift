@@ -25,7 +25,6 @@ public struct WireGuardKey: Hashable, Sendable, CustomStringConvertible {
 
   public static func storeKey(_ node: String) -> Bytes { Bytes(joining: [prefix, Bytes(node)]) }
 
-  /// Returns the node that a store key belongs to, or nil for a key of another kind.
   static func node(in key: Bytes) -> String? {
     key.hasPrefix(prefix) ? key.dropFirst(prefix.count).text : nil
   }

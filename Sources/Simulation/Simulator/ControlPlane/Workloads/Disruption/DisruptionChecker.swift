@@ -14,7 +14,6 @@ struct DisruptionChecker: HistoryChecker {
     self.healthyMin = healthyMin
   }
 
-  /// Whether the change is the eviction of a healthy pod.
   static func isEviction(_ change: ObservedRevision.Change) -> Bool {
     guard change.kind == .pod, change.isDeletion, change.old?.isAvailable == true else {
       return false

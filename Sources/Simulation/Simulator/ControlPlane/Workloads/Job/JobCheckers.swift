@@ -31,7 +31,6 @@ struct JobParallelismChecker: HistoryChecker {
 /// finishes.
 struct JobCountChecker: HistoryChecker {
   static let name = "job counts"
-  /// The pod counts, by Job UID.
   private var tallies: [String: Tally] = [:]
 
   private struct Tally {

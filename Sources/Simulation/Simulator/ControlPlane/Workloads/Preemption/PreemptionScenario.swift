@@ -17,7 +17,6 @@ struct PreemptionScenario: WorkloadScenario {
   private(set) var actions: [UserAction]
   private let minAvailable: Int
 
-  /// The role of a pod, given by its `app` label.
   enum Role: String, CaseIterable {
     /// Low priority.
     case batch

@@ -17,7 +17,7 @@ extension RollingUpdateScenario {
     return .create(key, ["spec": .object(spec)])
   }
 
-  /// Changes the template. Pods of the image `invalidResponse` never become ready.
+  /// Changes the template. Pods of the image `broken` never become ready.
   static func rollOut(to image: String) -> UserAction {
     .edit(key) { spec in
       spec["template"] = template(app: key.name, image: image)
