@@ -6,7 +6,7 @@ import ReconcilerRuntimeCore
 
 /// An API server without I/O: a value that receives requests and store events, and returns effects.
 ///
-///     request --> authenticate --> flow control --> authorize --> handler --> respond | commit | ...
+///     request --> authenticate --> flow control --> authorize --> handler --> respond | commit
 ///                                                                    ^ runs again after each wait
 ///     store --> one informer for /registry/ --> view --> handlers, watches
 ///
@@ -68,7 +68,7 @@ public struct APICore: Core, Sendable {
     case body(RequestID, Bytes, isLast: Bool)
     /// Resets the stream, so that the client sees that the response is incomplete.
     case abort(RequestID)
-    /// The shell responds exactly once with `answered`, unless the request is closed first.
+    /// The shell responds exactly once with `shellResponded`, unless the request is closed first.
     case callShell(RequestID, ShellRequest)
     /// The next effect hands the request to the shell, which adds these fields to its response.
     case handOver(RequestID, HeaderFields)

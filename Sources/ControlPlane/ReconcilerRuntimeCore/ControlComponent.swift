@@ -9,7 +9,7 @@ public import Registry
 /// The state machine of a control plane component, without I/O: the informers, work queues, leader
 /// elections and fenced commits of its reconcilers.
 ///
-///     watch events --> informers --> view --> keys --> queue --> reconcile --> steps --> fenced Txns
+///     watch events --> informers --> view --> keys --> queue --> reconcile --> steps --> commits
 ///     responses    --> election, catch-up, commits -----------------^
 ///
 /// `ReconcilerRuntime` runs it with real connections, and the simulator with simulated ones.

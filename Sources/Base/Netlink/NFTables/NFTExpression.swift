@@ -68,7 +68,7 @@ struct NFTExpression {
     return Self("ct", [1: register(index), 2: key.rawValue], [.init(3, number: direction)])
   }
 
-  static func random(below bound: UInt32, into index: Int) -> Self {
+  static func randomNumber(below bound: UInt32, into index: Int) -> Self {
     let offset: UInt32 = 0
     return Self("numgen", [1: register(index), 2: bound, 3: randomGenerator, 4: offset])
   }

@@ -79,7 +79,7 @@ extension NFTField {
     case .originalAddress:
       .original(family == .v4 ? .ipv4Destination : .ipv6Destination, into: index)
     case .originalPort: .original(.destinationPort, into: index)
-    case .random(let bound): .random(below: bound, into: index)
+    case .randomNumber(let bound): .randomNumber(below: bound, into: index)
     }
   }
 
@@ -108,7 +108,7 @@ extension Sequence<NFTField> {
     reduce(0) { count, field in
       switch field {
       case .sourceAddress, .destinationAddress, .originalAddress: count + family.addressBytes / 4
-      case .transport, .destinationPort, .originalPort, .random: count + 1
+      case .transport, .destinationPort, .originalPort, .randomNumber: count + 1
       }
     }
   }

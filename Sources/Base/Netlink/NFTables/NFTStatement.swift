@@ -15,7 +15,7 @@ public enum NFTField: Hashable, Sendable {
   /// `ct original proto-dst`, which `nft` accepts only after a match of one transport protocol.
   case originalPort
   /// `numgen random mod 3`
-  case random(below: UInt32)
+  case randomNumber(below: UInt32)
 }
 
 /// A match or an action within a rule. Each comment shows how `nft` spells it. Addresses must be of

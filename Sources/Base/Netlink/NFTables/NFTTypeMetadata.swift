@@ -43,7 +43,7 @@ enum NFTTypeMetadata {
       family == .v4 ? .ipv4Address : .ipv6Address
     case .transport: .transport
     case .destinationPort, .originalPort: .port
-    case .random: .integer
+    case .randomNumber: .integer
     }
   }
 
@@ -57,7 +57,7 @@ enum NFTTypeMetadata {
         case .destinationAddress, .originalAddress: (.payload, [ipHeader, source + 1])
         case .destinationPort, .originalPort: (.payload, [transportHeader, 2])
         case .transport: (.meta, [NFTExpression.Meta.transport.rawValue])
-        case .random(let bound): (.number, [NFTExpression.randomGenerator, bound, 0])
+        case .randomNumber(let bound): (.number, [NFTExpression.randomGenerator, bound, 0])
         }
       return expression(kind, arguments.map(bytes))
     }

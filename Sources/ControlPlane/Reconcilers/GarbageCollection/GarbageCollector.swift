@@ -8,7 +8,7 @@ import Schemas
 /// - Background: an object is deleted once all its owners are deleted.
 /// - Foreground (`foregroundDeletion`): an owner remains until the dependents that block its
 ///   deletion are deleted.
-/// - Orphan (`orphanFinalizer`): an owner remains until no dependent refers to it.
+/// - Orphan (`orphan`): an owner remains until no dependent refers to it.
 ///
 /// An owner counts as deleted if no object has its kind and uid. Each deletion of a dependent
 /// compares in the store that the owner's key is empty or holds another object, so a stale view

@@ -7,7 +7,7 @@ import ReconcilerKit
 ///
 ///     finalizer --> record: in flight --> provider runs --> record: outcome --> Service's status
 ///                        ^                                      |
-///                        +------- a change, or a failure -------+--> deleted: remove record, finalizer
+///                        +------- a change, or a failure -------+--> deleted: remove both
 ///
 /// Three rules leave exactly one load balancer or none, whenever a leader is killed. The load
 /// balancer is named after the Service's uid, so calls are idempotent. Every call is recorded

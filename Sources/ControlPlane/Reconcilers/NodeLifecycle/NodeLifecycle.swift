@@ -6,7 +6,7 @@ public import ReconcilerKit
 /// Syncs Node objects with their agents' reports, detects unresponsive nodes, and evicts pods from
 /// nodes that stay unresponsive.
 ///
-///     heartbeat lost --> Ready Unknown --> unreachable taint --> toleration expires --> pod evicted
+///     heartbeat lost --> Ready Unknown --> unreachable taint --> toleration expires --> eviction
 ///                             |                (not while most nodes are unresponsive)
 ///                             +--> pods not ready, after `ReadinessGrace`
 ///

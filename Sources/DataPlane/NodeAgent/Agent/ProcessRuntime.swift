@@ -7,7 +7,8 @@ import NodeAgentCore
 /// and supervisor processes.
 ///
 ///     saveSpec, saveDesiredState --> files         directory watch --> observed
-///     startSupervisor --> child --> supervisorExited  call --> ContainerCallRunner --> callCompleted
+///     startSupervisor --> child --> supervisorExited
+///     call --> ContainerCallRunner --> callCompleted
 ///
 /// Use it only on the loop's thread.
 final class ProcessRuntime {

@@ -60,9 +60,7 @@ public enum StoreProcess {
   private static func serve(
     _ configuration: StoreConfiguration, _ livenessSignal: Signal
   ) throws(StartError) -> StoreServer.Termination {
-    let loop = try wrappingErrno("cannot set up the event loop") { () throws(Errno) in
-      try EventLoop()
-    }
+    let loop = try makeEventLoop()
     let router = EventRouter()
     let signals = try wrappingErrno("cannot handle signals") { () throws(Errno) in
       // Block the signals before any thread starts, or that thread would receive them.
@@ -72,9 +70,7 @@ public enum StoreProcess {
     }
     defer { signals.close() }
     // A separate loop for waiting during startup and shutdown, so that no client is served then.
-    let auxiliaryLoop = try wrappingErrno("cannot set up the event loop") { () throws(Errno) in
-      try EventLoop()
-    }
+    let auxiliaryLoop = try makeEventLoop()
     let log = try wrappingErrno("cannot start a thread") { () throws(Errno) in
       try QueuedLog { configuration.log.write($0) }
     }
@@ -82,8 +78,7 @@ public enum StoreProcess {
     let logger = configuration.log.logger(sink: log.add)
     raiseOpenFilesLimit(logger)
     logWarnings(of: configuration, logger)
-    let workers = try wrappingErrno("cannot start a thread") { () throws(Errno) in try WorkerPool()
-    }
+    let workers = try makeWorkerPool()
     // Query the peers before opening the peer port, so that members that start together do not wait
     // for each other.
     let newIdentity = try bootstrapIdentity(configuration, workers, logger, on: auxiliaryLoop)
@@ -103,38 +98,42 @@ public enum StoreProcess {
     defer { extendLifetime(walLock) }
     let (disk, mark) = try open(configuration.dataDirectory, loop, logger, router)
     try ClusterIdentity.repairFiles(configuration, disk: disk, logger)
-    var clusterIdentity =
-      if let newIdentity { newIdentity } else {
-        try self.readClusterIdentity(configuration, disk: disk)
-      }
+    var identity =
+      if let newIdentity { newIdentity } else { try readClusterIdentity(configuration, disk: disk) }
     let member: StoreMember
     do throws(StartError) {
-      member = try recover(configuration, &clusterIdentity, disk: disk, mark: mark.previous, logger)
+      member = try recover(configuration, &identity, disk: disk, mark: mark.previous, logger)
     } catch {
       guard case .member(let damage, _) = error, damage.damagedPart != nil else { throw error }
       clients.close()
       defer { withExtendedLifetime(directory) { disk.close() } }
-      let repair = StartupRepair(
-        configuration, try makeMemberConfiguration(configuration, clusterIdentity), clusterIdentity,
-        transport: peers,
-        disk: disk)
+      let settings = try makeMemberConfiguration(configuration, identity)
+      let repair = StartupRepair(configuration, settings, identity, transport: peers, disk: disk)
       router.repair = repair
       return try repair.run(after: damage)
     }
     let scrubber = Scrubber(configuration, workers: workers)
     let server = StoreServer(
-      configuration, clusterIdentity, member: member,
+      configuration, identity, member: member,
       dependencies: StoreServer.Dependencies(
         disk: disk, mark: mark, scrubber: scrubber, log: log, logger: logger,
         wal: walLock == nil ? nil : configuration.wal), loop: loop)
     router.server = server
-    let ending = server.run(clients: clients, peers: peers)
+    let termination = server.run(clients: clients, peers: peers)
     router.server = nil
     disk.close()
-    if ending == .exit(code: 0) { saveMark(mark, logger) }
-    if case .exit(let code) = ending { logger.info("ended", ["exit-code": code]) }
+    if termination == .exit(code: 0) { saveMark(mark, logger) }
+    if case .exit(let code) = termination { logger.info("ended", ["exit-code": code]) }
     withExtendedLifetime(directory) {}
-    return ending
+    return termination
+  }
+
+  private static func makeEventLoop() throws(StartError) -> EventLoop {
+    try wrappingErrno("cannot set up the event loop") { () throws(Errno) in try EventLoop() }
+  }
+
+  private static func makeWorkerPool() throws(StartError) -> WorkerPool {
+    try wrappingErrno("cannot start a thread") { () throws(Errno) in try WorkerPool() }
   }
 
   private static func open(

@@ -65,7 +65,7 @@ extension Translation {
     return service.isIndexed ? "apps.kubernetes.io/pod-index" : nil
   }
 
-  /// Returns the workload with the settings that `exec`, `run` and `stopRecord` need. They are not
+  /// Returns the workload with the settings that `exec`, `run` and `stop` need. They are not
   /// part of its version, so that they do not replace the containers of an earlier release.
   public func controllableWorkload(of service: Service, filesName: String) -> JSONValue {
     let workload = workload(of: service)

@@ -64,7 +64,7 @@ public struct Translation: Sendable {
       ["metadata": versionLabel, "spec": ["template": ["metadata": versionLabel]]], to: workload)
   }
 
-  /// Records what `start` and `stopRecord` need, so that they work without the Compose file.
+  /// Records what `start` and `stop` need, so that they work without the Compose file.
   private func annotations(of service: Service) -> [String: String] {
     var annotations = nameAnnotations(service.name).merging(service.imageReport?.annotations ?? [:])
     { $1 }

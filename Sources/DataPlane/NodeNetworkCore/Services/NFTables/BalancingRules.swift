@@ -17,7 +17,7 @@ enum BalancingRules {
   /// The frontends that have endpoints.
   static let served = NFTSet("services", key: FrontendKey.current, capacity: 190_000)
   static let endpoints = NFTSet(
-    "endpoints", key: FrontendKey.current + [.random(below: 1)],
+    "endpoints", key: FrontendKey.current + [.randomNumber(below: 1)],
     value: [.destinationAddress, .destinationPort], capacity: 750_000)
 
   /// Runs before `ClaimRules`, because a connection's destination can be translated only once.
@@ -26,7 +26,7 @@ enum BalancingRules {
   static func layout(endpointCounts: Set<UInt32>, hasAffinity: Bool) -> NFTLayout {
     // Slot 0 is always filled. It catches a packet whose frontend shrinks between two rules.
     let draws: [NFTRule] = endpointCounts.union([1]).sorted(by: >).map {
-      [.translateDestination(FrontendKey.current + [.random(below: $0)], by: endpoints)]
+      [.translateDestination(FrontendKey.current + [.randomNumber(below: $0)], by: endpoints)]
     }
     let pick = NFTChain(
       "pick-endpoint", rules: (hasAffinity ? [AffinityRules.lookUpClient] : []) + draws)
