@@ -1,7 +1,7 @@
 import Base
 import Testing
 
-@Suite struct `IntegerMap` {
+@Suite struct `An integer map` {
   @Test(arguments: [3, 40, 2000])
   func `every map operation matches a dictionary`(keyCount: Int) {
     var random = PRNG(seed: UInt64(keyCount))

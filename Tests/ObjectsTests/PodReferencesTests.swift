@@ -2,7 +2,7 @@ import JSON
 import Objects
 import Testing
 
-@Suite struct `PodReferences` {
+@Suite struct `The objects that a pod references` {
   /// Covers every kind of reference that Kubernetes' VisitPodSecretNames and VisitPodConfigmapNames
   /// handle.
   @Test func `references are found in a pod's containers, volumes and other spec fields`() throws {

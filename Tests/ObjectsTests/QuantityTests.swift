@@ -105,7 +105,7 @@ import Testing
   }
 }
 
-@Suite struct `IntOrString` {
+@Suite struct `An IntOrString value` {
   /// intstr.GetScaledValueFromIntOrPercent, and the examples of maxSurge and maxUnavailable.
   @Test(arguments: [
     ("25%", 10, 3, 2), ("25%", 4, 1, 1), ("25%", 1, 1, 0), ("0%", 9, 0, 0), ("100%", 7, 7, 7),

@@ -4,7 +4,7 @@ import Testing
 
 @testable import PodHistory
 
-@Suite struct `DeletedPod` {
+@Suite struct `A deleted pod` {
   @Test func `a pod is read back from its file, and its summary from the first line`() throws {
     #expect(DeletedPod(fullRecordIn: pod().file) == pod())
     let summary = try #require(DeletedPod(summaryIn: pod().file))
@@ -55,7 +55,7 @@ import Testing
   }
 }
 
-@Suite struct `PodHistory` {
+@Suite struct `The history of a pod` {
   @Test func `repeated events are counted, and a rare event survives a flood`() {
     var history = PodHistory()
     for _ in 1...3 { history.add(event("Pulled")) }

@@ -7,7 +7,7 @@ import Testing
 @testable import Reconcilers
 
 /// Based on Kubernetes' page "Pod Priority and Preemption". Each node has four CPUs.
-@Suite struct `Preemption` {
+@Suite struct `Pod preemption` {
   private func pod(
     _ name: String, on node: String? = nil, cpu: Int = 2, priority: Int64 = 0,
     app: JSONValue = "x", spec: JSONValue = [:]

@@ -3,7 +3,7 @@ import EtcdAPI
 import NodeNetworkCore
 import Testing
 
-@Suite struct `PolicyCore` {
+@Suite struct `The network policy core` {
   private var core = PolicyCore(nameServers: [], entropy: 1)
   private var now = Instant(nanoseconds: 0)
   private var cache: Bytes?

@@ -7,7 +7,7 @@ import Testing
 
 @testable import NodeNetworkCore
 
-@Suite struct `PolicyTable` {
+@Suite struct `The network policy table` {
   @Test(arguments: IPFamily.allCases)
   func `the table matches the policy evaluator after every change and leaks no elements`(
     family: IPFamily

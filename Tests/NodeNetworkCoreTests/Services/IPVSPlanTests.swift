@@ -3,7 +3,7 @@ import Netlink
 import NodeNetworkCore
 import Testing
 
-@Suite struct `IPVSPlan` {
+@Suite struct `An IPVS plan` {
   private static let network = NodeNetwork(
     nodeAddress: IPAddress(.v4, bits: 0xC000_0201),
     clusterRange: IPRange(IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 16),

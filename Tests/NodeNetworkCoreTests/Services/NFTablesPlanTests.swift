@@ -4,7 +4,7 @@ import NodeNetworkCore
 import Testing
 
 /// `Tests/EndToEnd/network/ruleset.py` tests the rules themselves with `nft` and the kernel.
-@Suite struct `NFTablesPlan` {
+@Suite struct `An nftables plan` {
   /// A model of a table that rejects the changes that the kernel rejects.
   private struct Table: Equatable {
     var sets: [String: [NFTTuple: NFTTuple]] = [:]

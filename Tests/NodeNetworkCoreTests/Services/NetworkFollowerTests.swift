@@ -5,7 +5,7 @@ import NodeNetworkCore
 import Objects
 import Testing
 
-@Suite struct `NetworkFollower` {
+@Suite struct `The network follower` {
   private var follower = NetworkFollower(entropy: 1)
   private var now = Instant(nanoseconds: 0)
 

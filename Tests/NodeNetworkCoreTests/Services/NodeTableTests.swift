@@ -4,7 +4,7 @@ import NodeNetworkCore
 import Testing
 
 /// Expected behaviour: kubernetes.io/docs/reference/networking/virtual-ips.
-@Suite struct `NodeTable` {
+@Suite struct `The Service table of a node` {
   private let network = NodeTableModel.network
 
   /// Returns the rows of n1 in zone east as `frontend backend...`, with `0.1` for 10.244.0.1:8080.

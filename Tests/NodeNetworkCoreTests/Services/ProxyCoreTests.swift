@@ -5,7 +5,7 @@ import NodeNetworkCore
 import Objects
 import Testing
 
-@Suite struct `ProxyCore` {
+@Suite struct `The proxy core` {
   private var core: ProxyCore
   private var now = Instant(nanoseconds: 0)
 

@@ -4,7 +4,7 @@ import NetworkModel
 import NodeNetworkCore
 import Testing
 
-@Suite struct `LeasedReporter` {
+@Suite struct `A reporter with a lease` {
   private var reporter = LeasedReporter(ProxyReport(mode: "ipvs"), at: ProxyReport.key("n1"))
   private var now = Instant(nanoseconds: 0)
   private var random = PRNG(seed: 1)

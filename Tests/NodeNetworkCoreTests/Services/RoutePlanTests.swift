@@ -3,7 +3,7 @@ import NetworkModel
 import NodeNetworkCore
 import Testing
 
-@Suite struct `RoutePlan` {
+@Suite struct `A route plan` {
   private let network = NodeNetwork(
     nodeAddress: IPAddress(.v4, bits: 0xC000_0201),
     clusterRange: IPRange(IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 16),

@@ -3,7 +3,7 @@ import NetworkModel
 import NodeNetworkCore
 import Testing
 
-@Suite struct `TrafficWeights` {
+@Suite struct `Traffic weights` {
   /// Returns the percentage that each group gets, given its number of endpoints.
   private func shares(_ text: String, _ counts: [String?: Int]) throws -> [String?: Double] {
     var last: UInt128 = 0
