@@ -1,4 +1,4 @@
-/// The limits that `keelson help marathon` documents.
+/// The limits that `keelson help limits` documents.
 enum MarathonLimits {
   static let appsMax = 2000
   static let groupsMax = 4000
