@@ -29,7 +29,7 @@ struct ProductionChecks {
       return [
         .failed(
           "the cluster has one host",
-          fix: "create the cluster with 'keelson init'; see 'keelson help hosts'")
+          fix: "run 'keelson init --convert', then join hosts; see 'keelson help host-changes'")
       ]
     }
     let stores = plan.otherServers(with: .store).count + (plan.roles.contains(.store) ? 1 : 0)

@@ -27,7 +27,7 @@ struct BackupSettingsFlags {
     flags.declare("volumes", .boolean, help: "include the data of PersistentVolumes")
     flags.declare(
       "passphrase-file", .text,
-      help: "file with the passphrase that encrypts the backups; \"\" turns encryption off")
+      help: "file with the passphrase that encrypts the backups; \"\" removes the passphrase")
     flags.declare(
       "s3", .text,
       help: "also upload the backups to s3://BUCKET/PREFIX, with the credentials in "
