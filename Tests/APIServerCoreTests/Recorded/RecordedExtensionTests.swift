@@ -40,29 +40,32 @@ import Testing
     { try RecordedLifecycle().replayCreation() }, { try RecordedLifecycle().replayDeletion() },
     { try RecordedLifecycle.replayConflicts() }, { try `A definition is judged`().replayRows() },
     { try RecordedObjects().replayValues() }, { try RecordedObjects().replayRules() },
-    { try `Custom objects`().`are refused as recorded`() },
-    { try `Custom objects`().`are applied by their sets and list maps as recorded`() },
-    { try `Custom objects`().`scale as recorded`() },
-    { try `Custom objects`().`have the cells that were recorded`() },
-    { try `Versions of a custom kind`().`are ordered, deprecated and missing as recorded`() },
-    { try `Versions of a custom kind`().`fail with their webhook as recorded`() },
-    { try `OpenAPI of a custom kind`().`has the recorded operations`() },
+    { try `Custom objects`().`invalid requests are rejected as recorded`() },
+    { try `Custom objects`().`server-side apply merges sets and list maps as recorded`() },
+    { try `Custom objects`().`the scale subresource responds as recorded`() },
+    { try `Custom objects`().`table cells match the recorded ones`() },
+    {
+      try `Versions of a custom kind`()
+        .`version ordering, deprecation and missing versions match the recording`()
+    },
+    { try `Versions of a custom kind`().`webhook failures are reported as recorded`() },
+    { try `OpenAPI of a custom kind`().`the document has the recorded operations`() },
     { try RecordedExpressions().replayRows() }, { try `Recorded policies`().replayRows() },
     { try `Recorded answers of webhooks`().replayRows() },
-    { try Reviews().`are the recorded ones`() },
+    { try Reviews().`reviews match the recorded ones`() },
     {
-      try Reviews().`are posted with Kubernetes' fields, and show the object as it is then stored`()
+      try Reviews().`a review has Kubernetes' headers and shows the object as it is then stored`()
     },
-    { try Reviews().`tell of a patch as of an update, also if it changes nothing`() },
-    { try Reviews().`tell of an apply that creates as of a creation`() },
+    { try Reviews().`a patch is reviewed as an update even if it changes nothing`() },
+    { try Reviews().`an apply that creates an object is reviewed as a create`() },
     {
-      try Reviews().`tell once of each object of a deleted collection, without its name`(query: "")
+      try Reviews().`deleting a collection sends one review per object, without a name`(query: "")
     },
-    { try Reviews().`show a status with the spec that is stored`() },
-    { try Reviews().`show bindings, evictions and tokens as what is posted`() },
-    { try Reviews().`show a connection by its options`() },
-    { try Reviews().`put a namespace into itself`() },
-    { try Reviews().`are in the version that the rules name, and a patch is converted back`() },
+    { try Reviews().`a status review shows the stored spec`() },
+    { try Reviews().`bindings, evictions and token requests are reviewed as posted`() },
+    { try Reviews().`a connection is reviewed as its options object`() },
+    { try Reviews().`a Namespace's review has its own name as the namespace`() },
+    { try Reviews().`a review uses the version in the rules and its patch is converted back`() },
   ]
 
   private struct Row {
