@@ -257,7 +257,7 @@ let table = [
     "Dashboard", "AddOns", .shell,
     [
       "Base", "Linux", "JSON", "HTTP", "Cryptography", "EtcdAPI", "StoreClient", "Objects",
-      "ReconcilerKit", "Registry", "Reconcilers", "APIServerCore", "APIServer",
+      "ReconcilerKit", "Registry", "Reconcilers", "APIServerCore", "APIServer", "Schemas",
     ], excluded: ["Assets/Web"], plugins: ["EmbedPlugin"]),
   Row(
     "AddOnBundles", "AddOns", .pure,
@@ -272,9 +272,9 @@ let table = [
     [
       "Base", "Linux", "JSON", "HTTP", "Cryptography", "EventLoop", "Transport", "EtcdAPI",
       "StoreClient",
-      "StoreCommands", "Objects", "Schemas", "NetworkModel", "KubeClient", "ReconcilerKit",
-      "Registry", "Reconcilers", "ReconcilerRuntimeCore", "APIServerCore", "NodeNetwork",
-      "NodeAgentCore", "NodeAgent",
+      "StoreCommands", "Objects", "Schemas", "NetworkModel", "KubeClientCore", "KubeClient",
+      "ReconcilerKit", "Registry", "Reconcilers", "ReconcilerRuntimeCore", "APIServerCore",
+      "NodeNetwork", "NodeAgentCore", "NodeAgent",
     ]),
   Row("ClusterCore", "Cluster", .pure, ["Base", "JSON", "ImageStoreCore"]),
   Row(
@@ -285,7 +285,7 @@ let table = [
       "ObjectRules", "Registry", "Reconcilers", "ReconcilerRuntimeCore", "ReconcilerRuntime",
       "APIServerCore", "APIServer", "NodeNetworkCore", "NodeNetwork", "NodeAgentCore", "NodeAgent",
       "ImageStoreCore", "MonitoringCore", "Monitoring", "Mesos", "Dashboard", "CommandKit",
-      "ClusterCore", "ClusterHistory", "ACME",
+      "ClusterCore", "ClusterHistory", "ACME", "KubeClientCore", "Schemas",
     ]),
   Row(
     "Cluster", "Cluster", .shell,

@@ -14,7 +14,7 @@ import Testing
       users:
       - {name: u, user: {\(user)}}
       """
-    return try KubeconfigContext(context, in: Bytes(text), directory: "/home/ada")
+    return try KubeconfigContext(context, in: [(Bytes(text), "/home/ada")])
   }
 
   @Test func `file paths are relative to the kubeconfig, and inline data overrides a file`() throws

@@ -2,7 +2,7 @@ public import APIServer
 public import APIServerCore
 public import Base
 import HTTP
-import JSON
+public import JSON
 public import Reconcilers
 import Registry
 public import StoreClient
@@ -18,20 +18,23 @@ public struct DashboardServer: DashboardService {
   private let certificateCheck: CertificateReport.Check
   private let status: StatusReport?
   private let why: WhyReport
+  private let plan: PlanReport
   private let keys: KeyReport
 
   /// `certificateCheck` determines the state of each certificate in `certificates`, which
   /// `/page/api/certificates` returns. `status` returns the output of `keelson status -o json`, and
   /// is nil without a cluster directory. `connect` creates a client for the store member with the
   /// given URLs. `explain` returns the diagnosis of `keelson why`, from the evidence that the user
-  /// may read.
+  /// may read. `plan` returns the output of `keelson plan -o json` for a request's user.
   public init(
     store: StoreClient, certificates: CertificateReport,
     certificateCheck: @escaping CertificateReport.Check,
     status: (@Sendable () async throws -> Bytes)?,
     connect: @escaping @Sendable ([String]) throws -> StoreClient,
-    explain: @escaping @Sendable (Evidence) async throws -> Explanation
+    explain: @escaping @Sendable (Evidence) async throws -> Explanation,
+    plan: @escaping @Sendable (DashboardRequest) async throws -> JSONValue
   ) {
+    self.plan = PlanReport(plan: plan)
     keys = KeyReport(store: store)
     sessions = Sessions(store: store)
     members = MemberStatusCache(store: store, connect: connect)
@@ -68,6 +71,9 @@ public struct DashboardServer: DashboardService {
     case ("DELETE", "/page/api/session"): return try await sessions.signOut(context.request)
     case ("GET", "/page/api/user"): return APIResponse(json: try UserReport.json(for: context))
     case ("GET", "/page/api/why"): return APIResponse(json: try await why.json(for: context))
+    case ("POST", "/page/api/plan"): return APIResponse(json: try await plan.json(for: context))
+    case ("GET", "/page/api/definitions"):
+      return APIResponse(json: try DefinitionReport.json(for: context))
     case ("GET", "/page/api/keys"): return APIResponse(json: try await keys.json(for: context))
     case ("GET", "/page/api/store"):
       try context.check(AccessAttributes(verb: "get", .path(path)))

@@ -4,6 +4,7 @@ import Objects
 import ReconcilerKit
 import Reconcilers
 import Registry
+import Schemas
 
 /// Serves `/page/api/why?resource=pods&namespace=shop&name=web`, using only objects that the user
 /// may read.
@@ -39,11 +40,12 @@ actor WhyReport {
 
   /// Throws 403 before 404, so that nobody learns the names of objects that they may not read.
   private static func subject(of context: DashboardRequest) throws(APIStatus) -> StoredObject {
-    guard let kind = Kind.all.first(where: { $0.plural == context.target["resource"] }),
+    guard
+      let kind = context.view.types.table.resource(named: context.target["resource"] ?? "")?.kind,
       let name = context.target["name"], !name.isEmpty
     else {
       throw .badRequest(
-        "the URL must specify a built-in resource type and an object name; "
+        "the URL must specify a resource type and an object name; "
           + "for example, ?resource=pods&namespace=default&name=web")
     }
     let namespace = kind.isNamespaced ? context.target["namespace"] ?? "default" : ""
@@ -53,7 +55,7 @@ actor WhyReport {
       $0.objectKey?.name == name && $0.objectKey?.namespace == namespace
     }
     guard let found else { throw APIStatus(.notFound(kind, name: name)) }
-    return found
+    return found.named(as: kind)
   }
 
   private static func evidence(about subject: StoredObject, for context: DashboardRequest)

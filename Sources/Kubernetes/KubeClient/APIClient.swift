@@ -15,21 +15,22 @@ public struct APIClient: Sendable {
   public let loop: EventLoop
   /// Replaces the default User-Agent, except in watches.
   public var userAgent: String?
+  /// Called before each request that may change an object.
+  public var beforeWrite: (@Sendable () -> Void)?
 
-  /// Loads the named kubeconfig context, or the current one. Does not connect yet.
-  public init(
-    kubeconfig path: String, context name: String? = nil, bodyBytesMax: Int = 16 << 20,
-    loop: EventLoop
-  )
+  /// Uses the current context of a kubeconfig file. Does not connect yet.
+  public init(kubeconfig path: String, bodyBytesMax: Int = 16 << 20, loop: EventLoop)
     throws(APIFailure)
   {
+    try self.init(KubeconfigContext(nil, paths: [path]), bodyBytesMax: bodyBytesMax, loop: loop)
+  }
+
+  public init(_ context: KubeconfigContext, bodyBytesMax: Int, loop: EventLoop) throws(APIFailure) {
     do {
-      let text = try Files.read(path)
-      route = try APITransport(
-        KubeconfigContext(name, in: text, directory: Files.directory(of: path)),
-        bodyBytesMax: bodyBytesMax, loop: loop)
+      route = try APITransport(context, bodyBytesMax: bodyBytesMax, loop: loop)
     } catch {
-      throw APIFailure("cannot use kubeconfig \(path): \(error)")
+      throw APIFailure(
+        "cannot use kubeconfig credentials for \(context.server.authority): \(error)")
     }
     self.loop = loop
   }
@@ -42,6 +43,7 @@ public struct APIClient: Sendable {
     _ method: Bytes, _ path: String, contentType: String? = nil, body: Bytes = Bytes(),
     timeout: Duration = .seconds(30)
   ) async throws(APIFailure) -> HTTPResponse {
+    if let beforeWrite, method != "GET", Self.isObjectWrite(path) { beforeWrite() }
     let fields = route.fields(contentType: contentType, userAgent: userAgent)
     let request = HTTPClient.Request(method, path, fields: fields, body: body)
     do throws(HTTPClientError) {
@@ -117,6 +119,11 @@ public struct APIClient: Sendable {
   {
     let response = try await send(method, path, contentType: type, body: Bytes(body.text()))
     return try JSONValue(response: response.body, status: Int(response.status.rawValue))
+  }
+
+  private static func isObjectWrite(_ path: String) -> Bool {
+    !["/page/", "/apis/authorization.k8s.io/"].contains { path.hasPrefix(bytes: $0) }
+      && !path.contains("dryRun=All")
   }
 
   private func callIfFound(_ method: Bytes, _ path: String) async throws(APIFailure) -> JSONValue? {

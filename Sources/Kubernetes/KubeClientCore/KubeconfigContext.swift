@@ -20,29 +20,35 @@ public struct KubeconfigContext: Equatable, Sendable {
     case text(Bytes)
   }
 
-  /// Parses the context `name`, or the current one. Relative paths are resolved against
-  /// `directory`.
+  /// A kubeconfig's text, and the directory against which its relative paths are resolved.
+  public typealias File = (text: Bytes, directory: String)
+
+  /// Parses the context `name`, or the current one. The first file that has an entry defines it.
   ///
   /// Throws if an entry is missing or uses a connection method that only kubectl supports.
-  public init(_ name: String?, in text: Bytes, directory: String) throws(APIFailure) {
-    let config: JSONValue
+  public init(_ name: String?, in files: [File]) throws(APIFailure) {
+    let configs: [Entry]
     do {
-      config = try YAMLDocument.documents(in: text).first?.value ?? .null
+      configs = try files.map {
+        (try YAMLDocument.documents(in: $0.text).first?.value ?? .null, $0.directory)
+      }
     } catch {
       throw APIFailure("invalid YAML: \(error)")
     }
-    guard let name = name ?? config["current-context"]?.string, !name.isEmpty else {
+    let current = configs.compactMap { $0.json["current-context"]?.string }.first { !$0.isEmpty }
+    guard let name = name ?? current else {
       throw APIFailure("current-context is not set; select a context with --context")
     }
-    let context = try Self.entry("context", name, in: config)
-    let cluster = try Self.entry("cluster", context["cluster"]?.string ?? "", in: config)
-    let user = try Self.entry("user", context["user"]?.string ?? "", in: config)
+    let context = try Self.entry("context", name, in: configs).json
+    let (cluster, clusterDirectory) = try Self.entry(
+      "cluster", context["cluster"]?.string ?? "", in: configs)
+    let (user, directory) = try Self.entry("user", context["user"]?.string ?? "", in: configs)
     try Self.rejectUnsupported(["insecure-skip-tls-verify", "proxy-url"], in: cluster)
     try Self.rejectUnsupported(["exec", "auth-provider", "username", "tokenFile", "as"], in: user)
     server = try Self.server(cluster["server"]?.string ?? "")
     serverName = cluster["tls-server-name"]?.string ?? server.host
-    namespace = context["namespace"]?.string ?? "default"
-    authority = try Self.pem("certificate-authority", in: cluster, directory: directory)
+    namespace = context["namespace"]?.string.flatMap { $0.isEmpty ? nil : $0 } ?? "default"
+    authority = try Self.pem("certificate-authority", in: cluster, directory: clusterDirectory)
     certificate = try Self.pem("client-certificate", in: user, directory: directory)
     key = try Self.pem("client-key", in: user, directory: directory)
     token = user["token"]?.string?.filter { !$0.isWhitespace }
@@ -51,12 +57,20 @@ public struct KubeconfigContext: Equatable, Sendable {
     }
   }
 
-  private static func entry(_ kind: String, _ name: String, in config: JSONValue)
-    throws(APIFailure) -> JSONValue
+  public func hasSameCluster(as other: KubeconfigContext) -> Bool {
+    server == other.server || authority != nil && authority == other.authority
+  }
+
+  private typealias Entry = (json: JSONValue, directory: String)
+
+  private static func entry(_ kind: String, _ name: String, in configs: [Entry])
+    throws(APIFailure) -> Entry
   {
-    let found = config[kind + "s"]?.array?.first { $0["name"]?.string == name }
-    guard let entry = found?[kind] else { throw APIFailure("\(kind) \"\(name)\" not found") }
-    return entry
+    for config in configs {
+      let found = config.json[kind + "s"]?.array?.first { $0["name"]?.string == name }
+      if let entry = found?[kind] { return (entry, config.directory) }
+    }
+    throw APIFailure("\(kind) \"\(name)\" not found")
   }
 
   private static func rejectUnsupported(_ fields: [String], in entry: JSONValue) throws(APIFailure)

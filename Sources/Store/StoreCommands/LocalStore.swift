@@ -26,7 +26,7 @@ public struct LocalStore: Hashable, Sendable {
   public struct Host: Sendable {
     public let clientFilePath: String
     /// Whether the user chose the state directory. Port 2379 is then not tried.
-    let hasChosenDirectory: Bool
+    public let hasChosenDirectory: Bool
     let readFile: @Sendable (String) throws(CommandFailure) -> Bytes?
     /// Whether a server listens on a port of 127.0.0.1. Nil if ports cannot be probed.
     public let isListening: (@Sendable (UInt16) -> Bool)?
@@ -69,6 +69,23 @@ public struct LocalStore: Hashable, Sendable {
       + "'keelson store up' first, and then start this command again."
   }
 
+  /// Returns whether the server that a client without `client.json` would use accepts plaintext.
+  public static func servesPlaintext(on host: Host) -> Bool {
+    let ports = memberPorts + (host.hasChosenDirectory ? [] : [serverPort])
+    guard let port = ports.first(where: { host.isListening?($0) == true }) else { return false }
+    do {
+      let socket = try Socket.connect(to: SocketAddress(.loopbackV4, port: port))
+      wait(startupTimeMax, for: socket.rawValue, .writable)
+      _ = try socket.descriptor.writeSome(Bytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"))
+      wait(startupTimeMax, for: socket.rawValue, .readable)
+      // A plaintext server starts with a SETTINGS frame, which has type 4 (RFC 9113, section 3.4).
+      return try socket.descriptor.read(4).array.dropFirst(3) == [4]
+    } catch {
+      // A slow store must not redirect a command to another cluster.
+      return error == .wouldBlock
+    }
+  }
+
   private static func firstListeningPort(within timeout: Duration, _ isListening: (UInt16) -> Bool)
     -> UInt16?
   {
@@ -80,12 +97,14 @@ public struct LocalStore: Hashable, Sendable {
     }
   }
 
-  /// Blocks until the socket is writable or the timeout expires.
-  fileprivate static func wait(_ timeout: Duration, forWritable socket: Int32? = nil) {
+  /// Blocks until the socket is ready or the timeout expires.
+  fileprivate static func wait(
+    _ timeout: Duration, for socket: Int32? = nil, _ readiness: Epoll.Readiness = .writable
+  ) {
     var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
     do {
       var epoll = try Epoll()
-      if let socket { try epoll.add(socket, .writable, data: 0) }
+      if let socket { try epoll.add(socket, readiness, data: 0) }
       try epoll.wait(milliseconds: Int32(timeout.milliseconds), into: &events)
     } catch {
       // The wait only ends early, and callers check their condition afterwards.
@@ -137,7 +156,7 @@ extension LocalStore.Host {
   @Sendable private static func acceptsConnections(at port: UInt16) -> Bool {
     do {
       let socket = try Socket.connect(to: SocketAddress(.loopbackV4, port: port))
-      LocalStore.wait(.milliseconds(200), forWritable: socket.rawValue)
+      LocalStore.wait(.milliseconds(200), for: socket.rawValue)
       // Without an error the connection is established, or waits in the listener's backlog.
       try socket.pendingError()
       return true

@@ -8,8 +8,17 @@ public func confirm(_ operation: String, which effect: String, flag: String = "-
     throw CommandError(
       "confirmation required: \(operation) \(effect)", advice: "to continue, use \(flag)")
   }
-  write(escaped("Warning: \(operation) \(effect).\nContinue? [y/N] "), to: .error)
-  guard ["y", "yes"].contains(readLine()?.lowercased()) else {
+  guard isConfirmedByUser("\(operation) \(effect)") else {
     throw CommandError("\(operation) was canceled; nothing was changed")
   }
+}
+
+/// Prints a warning, and returns whether the user at the terminal wants to continue.
+func isConfirmedByUser(_ warning: String) -> Bool {
+  write(escaped("Warning: \(warning).\nContinue? [y/N] "), to: .error)
+  // The standard input may be a pipe with manifests.
+  let line =
+    StandardStream.input.isTerminal
+    ? readLine() : try? Files.open("/dev/tty", .read).read(64).text.removingSuffix("\n")
+  return ["y", "yes"].contains(line?.lowercased())
 }

@@ -1,41 +1,55 @@
 public import Base
 public import EventLoop
 public import KubeClient
+public import KubeClientCore
 import Linux
 
 extension FlagSet {
   /// Declares the flags of a command that connects to the API server as kubectl does.
-  public mutating func declareAPIAccess() {
+  public mutating func declareAPIAccess(
+    default order: String = "$KUBECONFIG, then this host's cluster, then ~/.kube/config"
+  ) {
     declare(
       "dir", .text,
       help: "data directory of a local cluster; connect with the admin kubeconfig stored there")
-    declare(
-      "kubeconfig", .text,
-      help: "kubeconfig file (default: $KUBECONFIG, then this host's cluster, then ~/.kube/config)")
+    declare("kubeconfig", .text, help: "kubeconfig file (default: \(order))")
     declare("context", .text, help: "kubeconfig context to use (default: the current context)")
   }
 }
 
 extension FlagValues {
-  /// Creates a client from the flags of `declareAPIAccess`.
+  /// Whether a flag of `declareAPIAccess` selects the cluster.
+  public var hasKubeconfigFlag: Bool { ["kubeconfig", "context", "dir"].contains(where: isGiven) }
+
+  /// Creates a client from the flags of `declareAPIAccess`. See `ClusterMismatch` for its writes.
   public func apiClient(bodyBytesMax: Int = 16 << 20, loop: EventLoop) throws -> APIClient {
-    let context = text("context")
-    return try APIClient(
-      kubeconfig: kubeconfigPath(), context: context.isEmpty ? nil : context,
-      bodyBytesMax: bodyBytesMax, loop: loop)
+    var client = try APIClient(kubeconfigContext(), bodyBytesMax: bodyBytesMax, loop: loop)
+    if let mismatch = ClusterMismatch(self, usesStore: false) {
+      client.beforeWrite = { mismatch.confirm() }
+    }
+    return client
   }
 
-  public func kubeconfigPath() throws -> String {
-    if !text("kubeconfig").isEmpty { return text("kubeconfig") }
-    let clusterKubeconfig = try ClusterDirectory(clusterPath(self)).kubeconfig
-    if !text("dir").isEmpty { return clusterKubeconfig }
-    let hasKubeconfigVariable = Machine.environmentValue("KUBECONFIG")?.isEmpty == false
-    if !hasKubeconfigVariable, Files.exists(clusterKubeconfig) { return clusterKubeconfig }
-    if hasKubeconfigVariable || Machine.environmentValue("HOME") != nil {
-      let userKubeconfig = try userKubeconfigPath()
-      if hasKubeconfigVariable || Files.exists(userKubeconfig) { return userKubeconfig }
+  public func kubeconfigContext(fallsBackToUserFile: Bool = true) throws -> KubeconfigContext {
+    try KubeconfigContext(
+      givenText("context"), paths: kubeconfigPaths(fallsBackToUserFile: fallsBackToUserFile))
+  }
+
+  /// Returns the kubeconfig files that the flags and the environment select.
+  public func kubeconfigPaths(fallsBackToUserFile: Bool = true) throws -> [String] {
+    // An unset shell variable must not select another cluster.
+    for flag in ["kubeconfig", "context", "dir"] where isGiven(flag) && text(flag).isEmpty {
+      throw BadFlag("--\(flag) must not be empty")
     }
-    if Files.exists(try ClusterDirectory(clusterPath(self)).clusterFile) {
+    if let path = givenText("kubeconfig") { return [path] }
+    let directory = try ClusterDirectory(clusterPath(self))
+    if isGiven("dir") { return [directory.kubeconfig] }
+    if case let listed = kubeconfigVariablePaths(), !listed.isEmpty { return listed }
+    if Files.exists(directory.kubeconfig) { return [directory.kubeconfig] }
+    if fallsBackToUserFile, let path = try? userKubeconfigPath(), Files.exists(path) {
+      return [path]
+    }
+    if Files.exists(directory.clusterFile) {
       throw CommandError(
         "this host has no kubeconfig, because it does not run an API server",
         advice: "run the command on a control plane host, or use --kubeconfig")
@@ -46,10 +60,14 @@ extension FlagValues {
   }
 }
 
-/// The first file that `$KUBECONFIG` lists, else `~/.kube/config`.
+/// Returns the files that `$KUBECONFIG` lists.
+public func kubeconfigVariablePaths() -> [String] {
+  (Machine.environmentValue("KUBECONFIG") ?? "").split(byte: ":").map(String.init)
+}
+
+/// Returns the first file that `$KUBECONFIG` lists, or else `~/.kube/config`.
 public func userKubeconfigPath() throws -> String {
-  let listed = (Machine.environmentValue("KUBECONFIG") ?? "").split(byte: ":")
-  if let first = listed.first { return String(first) }
+  if let first = kubeconfigVariablePaths().first { return first }
   guard let home = Machine.environmentValue("HOME"), !home.isEmpty else {
     throw CommandError(
       "cannot locate the kubeconfig file: neither $KUBECONFIG nor $HOME is set",

@@ -88,12 +88,12 @@ public struct ManifestApplier {
       let change = try change(for: manifest, apply, view)
       do {
         if let transaction = try await commit(change) {
+          let patched = mode == .clientSide ? view[manifest.key]?.json : nil
+          warnings.print(patched.map(manifest.warnings(beforePatching:)) ?? [])
           warnings.print(
-            apply.warnings(about: manifest, in: view)
-              + WriteWarnings.deprecation(manifest.served)
-              + WriteWarnings.content(of: change.intent) + transaction.warnings)
-          warnings.print(SidecarHint.warnings(about: manifest.name, spec: manifest.json["spec"]))
-          guard mode == .clientSide, view[manifest.key] != nil else { return change.outcome }
+            WriteWarnings.deprecation(manifest.served) + WriteWarnings.content(of: change.intent)
+              + transaction.warnings + SidecarHint.warnings(about: manifest))
+          guard patched != nil else { return change.outcome }
           return transaction.writes.isEmpty ? .unchanged : .configured
         }
       } catch StoreError.outcomeUnknown, StoreError.timedOut {
@@ -101,11 +101,7 @@ public struct ManifestApplier {
         // necessary.
       }
       attempts += 1
-      guard attempts < Self.attemptsMax else {
-        throw ObjectFailure(
-          "Error from server (Conflict): \(manifest.kind.qualifiedPlural) "
-            + "\"\(manifest.name)\" keeps being modified by other clients; try again")
-      }
+      guard attempts < Self.attemptsMax else { throw ObjectFailure.conflict(manifest.key) }
     }
   }
 
@@ -135,10 +131,12 @@ public struct ManifestApplier {
 }
 
 /// Prints warnings as kubectl does: on standard error, each once.
-struct WarningPrinter {
+public struct WarningPrinter {
   private var printed: Set<String> = []
 
-  mutating func print(_ warnings: [String]) {
+  public init() {}
+
+  public mutating func print(_ warnings: [String]) {
     for warning in warnings where printed.insert(warning).inserted {
       printError("Warning: \(warning)")
     }

@@ -1,6 +1,7 @@
 public import Base
 public import EventLoop
 import Linux
+public import ReconcilerKit
 public import Registry
 import Schemas
 
@@ -9,12 +10,10 @@ public struct ManifestFiles {
   let values: FlagValues
   let loop: EventLoop
   /// The namespace of the manifests that have none.
-  public var namespace: String
+  public let namespace: String
 
-  public init(values: FlagValues, loop: EventLoop) {
-    self.values = values
-    self.loop = loop
-    namespace = values.text("namespace")
+  public init(values: FlagValues, namespace: String, loop: EventLoop) {
+    (self.values, self.namespace, self.loop) = (values, namespace, loop)
   }
 
   private static let extensions = [".json", ".yaml", ".yml"]
@@ -28,49 +27,34 @@ public struct ManifestFiles {
   }
 
   /// Reads all manifests. Throws if any is invalid, so that nothing is written.
-  public func read(_ access: ObjectAccess) async throws -> [Manifest] {
-    let texts = try await texts()
-    var reader = reader(of: texts, APITypes())
-    if !reader.unknownKinds.isEmpty {
-      let apply = ManifestApply(registry: access.registry, mode: .serverSide(force: true))
-      let types = apply.types(
-        after: reader.manifests, in: try await access.definitions(), context: ObjectAccess.context()
-      )
-      reader = self.reader(of: texts, types)
-    }
+  public func read(definitions: () async throws -> ClusterView) async throws -> (
+    manifests: [Manifest], input: ManifestInput
+  ) {
+    let input = ManifestInput(
+      files: try await texts(), namespace: namespace, isNamespaceGiven: values.isGiven("namespace"))
+    let reader = try await input.read(definitions: definitions)
     for warning in reader.warnings { printError("Warning: \(warning)") }
     try check(reader)
     guard !reader.manifests.isEmpty else {
-      throw ObjectFailure(
-        "error: the input contains no supported Kubernetes objects")
+      throw ObjectFailure("error: the input contains no supported Kubernetes objects")
     }
-    return reader.manifests
+    return (reader.manifests, input)
   }
 
-  private typealias Text = (bytes: Bytes, file: String)
-
-  private func reader(of texts: [Text], _ types: APITypes) -> ManifestReader {
-    var reader = ManifestReader(
-      namespace: namespace, isNamespaceGiven: values.isGiven("namespace"),
-      types: types)
-    for text in texts { reader.read(text.bytes, file: text.file) }
-    return reader
-  }
-
-  private func texts() async throws -> [Text] {
-    var texts: [Text] = []
+  private func texts() async throws -> [ManifestInput.File] {
+    var texts: [ManifestInput.File] = []
     let directory = values.text("kustomize")
     if !directory.isEmpty {
       guard values.repeated("filename").isEmpty, !values.boolean("recursive") else {
         throw ObjectFailure("error: the -k flag can't be used with -f or -R")
       }
-      texts.append((try Kustomization(directory: directory).build(), directory))
+      texts.append((directory, try Kustomization(directory: directory).build()))
     }
     for path in try values.repeated("filename").flatMap(Self.paths) {
       if path == "-" {
-        texts.append((try Self.standardInput(), "-"))
+        texts.append(("-", try Self.standardInput()))
       } else if path.hasPrefix("http://") || path.hasPrefix("https://") {
-        texts.append((try await ManifestDownload(loop: loop).text(of: path), path))
+        texts.append((path, try await ManifestDownload(loop: loop).text(of: path)))
       } else {
         try readFiles(path, into: &texts)
       }
@@ -78,7 +62,7 @@ public struct ManifestFiles {
     return texts
   }
 
-  private func readFiles(_ path: String, into texts: inout [Text]) throws {
+  private func readFiles(_ path: String, into texts: inout [ManifestInput.File]) throws {
     let skips = values.boolean("skip-unknown-kinds")
     for file in try Self.files(path, isRecursive: values.boolean("recursive")) {
       if file != path, Self.kustomizations.contains(Self.name(of: file)) {
@@ -91,7 +75,7 @@ public struct ManifestFiles {
         continue
       }
       do throws(Errno) {
-        texts.append((try Files.read(file), file))
+        texts.append((file, try Files.read(file)))
       } catch {
         throw ObjectFailure("error: \(file): \(error)")
       }
@@ -118,7 +102,7 @@ public struct ManifestFiles {
         + "\nNothing was changed. Use --skip-unknown-kinds to process the other objects.")
   }
 
-  static func throwIfAny(_ problems: [ManifestProblem]) throws {
+  public static func throwIfAny(_ problems: [ManifestProblem]) throws {
     guard !problems.isEmpty else { return }
     throw ObjectFailure(problems.map { "error: \($0)" }.joined(separator: "\n"))
   }

@@ -156,7 +156,7 @@ public struct ObjectAccess: Sendable {
     guard let admission else {
       throw ObjectFailure(
         "error: an admission webhook or policy must check this change, but this command "
-          + "bypasses the API server; use kubectl instead")
+          + "bypasses the API server; use --kubeconfig")
     }
     switch try await admission.admit(step) {
     case .admitted(let transaction): return transaction
@@ -229,6 +229,12 @@ public struct ObjectFailure: Error, CustomStringConvertible {
 
   public init(_ message: String) {
     self.message = message
+  }
+
+  public static func conflict(_ key: ObjectKey) -> ObjectFailure {
+    ObjectFailure(
+      "Error from server (Conflict): \(key.kind.qualifiedPlural) \"\(key.name)\" keeps being "
+        + "modified by other clients; try again")
   }
 
   public var description: String { message }

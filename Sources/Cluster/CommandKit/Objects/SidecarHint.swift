@@ -1,10 +1,12 @@
 import JSON
+public import Registry
 
 /// The warning that `keelson apply` prints for a run-to-completion pod with several containers. A
 /// proxy or log shipper never exits, so the pod would never complete.
-enum SidecarHint {
-  /// `spec` is that of a Pod, a Job or a CronJob. Other kinds produce no warning.
-  static func warnings(about name: String, spec: JSONValue?) -> [String] {
+public enum SidecarHint {
+  /// Only a Pod, a Job or a CronJob produces a warning.
+  public static func warnings(about manifest: Manifest) -> [String] {
+    let (name, spec) = (manifest.name, manifest.json["spec"])
     let job = spec?["jobTemplate"]?["spec"] ?? spec
     let pod = job?["template"]?["spec"] ?? job
     guard ["Never", "OnFailure"].contains(pod?["restartPolicy"]?.string),

@@ -1,9 +1,13 @@
+import APIServerCore
 import Base
 import ClusterCore
 import CommandKit
 import Dashboard
 import EventLoop
+import JSON
 import Linux
+import Objects
+import ReconcilerKit
 import Reconcilers
 import StoreClient
 
@@ -22,6 +26,10 @@ extension DashboardServer {
     let directory = path.isEmpty ? nil : try ClusterDirectory(path)
     let files = Set(Self.certificateFlags.map { values.text($0) }).subtracting([""]).sorted()
     let credentials = try values.storeConnection().credentials
+    @Sendable func scheduling() throws -> SchedulerConfiguration {
+      guard let file = directory?.schedulerFile, Files.exists(file) else { return .init() }
+      return try SchedulerConfiguration(file: file)
+    }
     self.init(
       store: store, certificates: directory.map { .directory($0.pki) } ?? .files(files),
       certificateCheck: {
@@ -35,13 +43,20 @@ extension DashboardServer {
       return try StoreClient(
         endpoints: urls, credentials: credentials, options: options, loop: loop)
     } explain: { evidence in
-      var scheduling = SchedulerConfiguration()
-      if let file = directory?.schedulerFile, Files.exists(file) {
-        scheduling = try SchedulerConfiguration(file: file)
-      }
-      return try await ObjectAccess(client: store).explanation(
+      try await ObjectAccess(client: store).explanation(
         of: evidence.subject, among: evidence.view, isPartial: evidence.isPartial,
-        scheduling: scheduling)
+        scheduling: scheduling())
+    } plan: { context in
+      guard let json = try? JSONValue(untrusted: context.request.body) else {
+        throw APIStatus.badRequest("the request body is not valid JSON")
+      }
+      do {
+        return try await PlanRequest(json, types: context.view.types).run(
+          on: ObjectAccess(client: store), Array(context.view.objects(in: .registry)), at: 0,
+          scheduling(), allows: context.allows)
+      } catch let failure as ObjectFailure {
+        throw APIStatus.badRequest(failure.message)
+      }
     }
   }
 }

@@ -1,5 +1,6 @@
 import Base
 import Objects
+import Registry
 
 extension HistoryLog {
   /// Removes the changes up to a time. If more than `bytesMax` are left, it also removes the oldest

@@ -208,8 +208,3 @@ final class HistoryReader {
     json["storeUser"] = .string(origin.storeUser.text)
   }
 }
-
-extension ObjectKey {
-  /// The namespace whose RoleBindings apply to the object.
-  var scope: String { kind == .namespace ? name : namespace }
-}

@@ -11,6 +11,13 @@ public struct Forecast: Sendable {
     case apply(Manifest, by: ManifestApply)
     /// Creates or replaces an object. Nil deletes it.
     case set(ObjectKey, JSONObject?)
+
+    var key: ObjectKey {
+      switch self {
+      case .apply(let manifest, _): manifest.key
+      case .set(let key, _): key
+      }
+    }
   }
 
   public struct Settings {
@@ -42,12 +49,12 @@ public struct Forecast: Sendable {
 
   public private(set) var changes: [Change] = []
   public private(set) var unchangedCount = 0
-  public private(set) var workloads: [WorkloadForecast] = []
-  public private(set) var warnings: [Finding] = []
+  public internal(set) var workloads: [WorkloadForecast] = []
+  public internal(set) var warnings: [Finding] = []
   /// Rejected writes, pods that cannot start, and Services that lose all endpoints.
-  public private(set) var problems: [Finding] = []
-  /// Descriptions of the factors that are not predicted.
-  public private(set) var unknowns: [String] = []
+  public internal(set) var problems: [Finding] = []
+  /// Descriptions of the factors that are not predicted, each with the object that it reveals.
+  var unknowns: [String: ObjectKey?] = [:]
 
   /// A rollout that makes no progress for this long, after `minReadySeconds`, is stuck.
   private static let idleSeconds: Int64 = 60
@@ -90,14 +97,6 @@ public struct Forecast: Sendable {
     unknowns = unknowns(in: copy)
   }
 
-  /// Removes the results for objects that are not visible.
-  public mutating func restrict(to isVisible: (ObjectKey) -> Bool) {
-    workloads.removeAll { !isVisible($0.key) }
-    warnings.removeAll { $0.key.map(isVisible) == false }
-    problems.removeAll { $0.key.map(isVisible) == false }
-    unknowns = []
-  }
-
   /// The effects of the changes, as `-o json` prints them.
   public var effects: JSONValue {
     let workloads = workloads.map { workload -> JSONValue in
@@ -109,7 +108,7 @@ public struct Forecast: Sendable {
     }
     return [
       "workloads": .array(workloads), "problems": .strings(problems.map(\.text)),
-      "warnings": .strings(warnings.map(\.text)), "unknowns": .strings(unknowns),
+      "warnings": .strings(warnings.map(\.text)), "unknowns": .strings(unknowns.keys.sorted()),
     ]
   }
 
@@ -216,25 +215,29 @@ public struct Forecast: Sendable {
     }
   }
 
-  private func unknowns(in copy: ClusterCopy) -> [String] {
-    guard !changes.isEmpty else { return [] }
-    var unknowns = Set(copy.skippedAdmission.map { "the decisions of \($0)" })
+  private func unknowns(in copy: ClusterCopy) -> [String: ObjectKey?] {
+    var unknowns: [String: ObjectKey?] = [:]
+    guard !changes.isEmpty else { return unknowns }
+    func add(_ text: String, about key: ObjectKey? = nil) { unknowns[text] = .some(key) }
+    for rule in copy.skippedAdmission { add("the decisions of \(rule)", about: Self.admissionKey) }
     for workload in workloads where workload.startedCount > 0 {
-      unknowns.insert(
-        "whether new containers start and pass their probes; the plan assumes that they do")
+      add("whether new containers start and pass their probes; the plan assumes that they do")
       let scalers = copy.view.objects(.horizontalPodAutoscaler, in: workload.key.namespace)
       if scalers.contains(where: {
         $0.json["spec"]?["scaleTargetRef"]?["name"]?.string == workload.key.name
       }) {
-        unknowns.insert("how the autoscaler changes the replicas of \(workload.key.reference)")
+        add(
+          "how the autoscaler changes the replicas of \(workload.key.reference)",
+          about: ObjectKey(.horizontalPodAutoscaler, namespace: workload.key.namespace, name: ""))
       }
     }
     for workload in workloads where workload.dependsOnOthers && !copy.isOverLimit {
-      unknowns.insert(
-        "the outside scheduler or volume provisioner that \(workload.key.reference) waits for")
+      add(
+        "the outside scheduler or volume provisioner that \(workload.key.reference) waits for",
+        about: workload.key)
     }
-    for change in changes { unknowns.formUnion(Self.unknown(about: change).map { [$0] } ?? []) }
-    return unknowns.sorted()
+    for text in changes.compactMap(Self.unknown(about:)) { add(text) }
+    return unknowns
   }
 
   private static func unknown(about change: Change) -> String? {

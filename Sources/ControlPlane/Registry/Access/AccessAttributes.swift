@@ -63,3 +63,8 @@ extension AccessAttributes {
     self.init(verb: verb, .resource(resource))
   }
 }
+
+extension ObjectKey {
+  /// The namespace whose RoleBindings apply to the object.
+  public var scope: String { kind == .namespace ? name : namespace }
+}

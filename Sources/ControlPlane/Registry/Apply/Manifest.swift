@@ -81,6 +81,12 @@ extension Rejection {
   /// Returns the problems of a manifest that the registry rejected: one per invalid field, at its
   /// line.
   public func problems(of manifest: Manifest) -> [ManifestProblem] {
+    if case .denied(let denial) = self, denial.code == 422,
+      let field = denial.details?["causes"]?[0]?["field"]?.string
+    {
+      let position = manifest.source.positions.position(of: field)
+      return [ManifestProblem(file: manifest.source.file, position: position, text: message)]
+    }
     guard case .invalid(let kind, let name, let errors) = self else {
       return [ManifestProblem(manifest.source, message)]
     }

@@ -18,6 +18,11 @@ public struct ManifestApply: Sendable {
     case clientSide
     /// With `force`, fields owned by other managers are taken over.
     case serverSide(force: Bool)
+
+    /// The name that kubectl uses.
+    public var defaultFieldManager: String {
+      self == .clientSide ? "kubectl-client-side-apply" : "kubectl"
+    }
   }
 
   public enum Outcome: String, Sendable {
@@ -47,8 +52,7 @@ public struct ManifestApply: Sendable {
   public init(registry: ObjectRegistry, mode: Mode = .clientSide, fieldManager: String? = nil) {
     self.registry = registry
     self.mode = mode
-    self.fieldManager =
-      fieldManager ?? (mode == .clientSide ? "kubectl-client-side-apply" : "kubectl")
+    self.fieldManager = fieldManager ?? mode.defaultFieldManager
   }
 
   /// Returns the distinct keys that must be read before these manifests can be applied.
@@ -167,19 +171,6 @@ public struct ManifestApply: Sendable {
       ?? ObjectTransaction()
   }
 
-  /// Returns the warnings that kubectl would print.
-  public func warnings(about manifest: Manifest, in view: ClusterView) -> [String] {
-    guard mode == .clientSide, let current = view[manifest.key],
-      current.json["metadata"]?["annotations"]?[Self.annotation] == nil
-    else { return [] }
-    return [
-      "resource \(manifest.kind.plural)/\(manifest.name) is missing the \(Self.annotation) "
-        + "annotation which is required by keelson apply. keelson apply should only be used on "
-        + "resources created declaratively by either kubectl create --save-config or keelson apply. "
-        + "The missing annotation will be patched automatically."
-    ]
-  }
-
   /// Returns the problems of applying these manifests in order to the view. Nothing is written.
   public func problems(
     of manifests: [Manifest], in view: ClusterView, context: PlanContext
@@ -256,52 +247,18 @@ public struct ManifestApply: Sendable {
   ) throws(ManifestFailure) -> JSONObject {
     let type = Schema.kubernetes.type(of: manifest.served)
     guard let current else {
-      var desired = LastApplied.annotated(manifest.json)
-      // A resourceVersion in the file does not apply to a new object (kubectl's helper).
-      desired.edit("metadata") { $0["resourceVersion"] = nil }
+      let desired = manifest.newObject
       return KindVersion.stored(
         type?.decoded(desired, dropsNullEntries: true) ?? desired, of: manifest.kind)
     }
     let shown = KindVersion.served(current, as: manifest.served)
-    let written = LastApplied.annotated(manifest.json)
-    // Nulls are preserved, because a null deletes the existing field.
-    let desired =
-      type.map { written.keepingNulls(in: $0.decoded(written, dropsNullEntries: true)) } ?? written
-    let patch = ThreeWayMerge.patch(
-      original: LastApplied.manifest(of: shown), modified: desired, current: shown, type: type)
+    let patch = manifest.patch(for: shown)
     do throws(StrategicMergeError) {
       let merged = try StrategicMerge.apply(patch, to: shown, type: type)
       return KindVersion.stored(
         type?.decoded(merged, dropsNullEntries: true) ?? merged, of: manifest.kind)
     } catch {
       throw .rejected(.badRequest("\(error)"))
-    }
-  }
-}
-
-extension JSONObject {
-  /// Returns `other` plus the fields that are null in this object and absent in `other`.
-  fileprivate func keepingNulls(in other: JSONObject) -> JSONObject {
-    var result = other
-    for member in members {
-      switch (member.value, other[member.name]) {
-      case (.null, nil): result[member.name] = .null
-      case (let value, let otherValue?): result[member.name] = value.keepingNulls(in: otherValue)
-      case (_, nil): continue
-      }
-    }
-    return result
-  }
-}
-
-extension JSONValue {
-  fileprivate func keepingNulls(in other: JSONValue) -> JSONValue {
-    switch (self, other) {
-    case (.object(let object), .object(let otherValue)):
-      .object(object.keepingNulls(in: otherValue))
-    case (.array(let elements), .array(let otherValue)):
-      .array(zip(elements, otherValue).map { $0.keepingNulls(in: $1) })
-    default: other
     }
   }
 }

@@ -37,8 +37,9 @@ struct ClusterCompletions: Sendable {
       switch source {
       case .images: return try images().filter { $0.hasPrefix(typed) }
       case .keys(let prefix):
-        let declared = ObjectCommand.flags("get", operands: "")
-        return try ObjectCommand.connected(declared, connection, isQuiet: true) { _, access, _ in
+        let declared = ObjectCommand.storeFlags("get", operands: "")
+        let values = try ObjectCommand.parse(declared, connection)
+        return try ObjectCommand.withStore(declared, values, isQuiet: true) { access, _ in
           try await names(below: Bytes(prefix), access.client)
         }
       }

@@ -10,7 +10,7 @@ import Registry
 
 /// Finds the last change by a user before an object started to fail, for `keelson why`.
 struct LastChange {
-  let access: ObjectAccess
+  let objects: any ObjectClient
   let client: APIClient
 
   private static let objectsMax = 32
@@ -44,7 +44,7 @@ struct LastChange {
       ]) { $1 }
       do {
         found += try await query.send(.changes, timeout: .seconds(2))["items"]?.array ?? []
-      } catch let failure as APIFailure where failure.status == 404 {}
+      } catch let failure as APIFailure where [403, 404].contains(failure.status) {}
     }
     // An object's own labels and annotations rarely make it fail.
     found.removeAll { change in
@@ -63,7 +63,7 @@ struct LastChange {
     if object.pod != nil { return object }
     guard object.json["spec"]?["selector"] != nil else { return nil }
     let selector = object.selector
-    return try await access.list(.pod, in: object.meta.namespace).objects.filter {
+    return try await objects.objects(.pod, in: object.meta.namespace).filter {
       selector.matches($0.meta.labels) && $0.pod?.isReady == false && $0.pod?.phase != .succeeded
         && !$0.meta.isBeingDeleted
     }.min { Self.onset(of: $0) < Self.onset(of: $1) }
@@ -74,7 +74,7 @@ struct LastChange {
     var keys: [ObjectKey] = []
     for kind in [Kind.deployment, .statefulSet, .daemonSet] {
       keys.append(ObjectKey(kind, namespace: service.meta.namespace, name: service.meta.name))
-      keys += try await access.list(kind, in: service.meta.namespace).objects.filter {
+      keys += try await objects.objects(kind, in: service.meta.namespace).filter {
         service.selector.matches(
           ObjectMeta(of: $0.json["spec"]?["template"]?.object ?? JSONObject()).labels)
       }.compactMap(\.objectKey)
@@ -89,7 +89,7 @@ struct LastChange {
       if let owner = current.meta.controller,
         let kind = Kind.stored(apiVersion: owner.apiVersion, name: owner.kind)
       {
-        next = try await access.object(ObjectKey(kind, namespace: key.namespace, name: owner.name))
+        next = try await objects.object(ObjectKey(kind, namespace: key.namespace, name: owner.name))
       }
     }
     return keys

@@ -22,7 +22,7 @@ extension Command {
   private static let netCheck = Command(
     "check", summary: "Check whether a client can connect to a Service, pod or address."
   ) {
-    var flags = ObjectCommand.flags(
+    var flags = ObjectCommand.storeFlags(
       "net check",
       operands: "(POD | ADDRESS | outside) (NAME | ADDRESS | svc/NAME | pod/NAME)[:PORT]")
     flags.declare("protocol", .text, default: "TCP", help: "protocol to check: TCP, UDP or SCTP")
@@ -32,7 +32,7 @@ extension Command {
     AgentAccess.declareFlags(&flags)
     return flags
   } run: { flags, arguments in
-    ObjectCommand.run(flags, arguments) { values, access, loop in
+    ObjectCommand.runOnStore(flags, arguments) { values, access, loop in
       try await NetworkCheckRun(access: access, values: values, loop: loop).run()
     }
   }

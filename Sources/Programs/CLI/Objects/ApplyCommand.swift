@@ -22,22 +22,20 @@ extension Command {
       "timeout", .duration, default: "5m", help: "with --wait: how long to wait; 0 means no limit")
     return flags
   } run: { flags, arguments in
-    ObjectCommand.run(flags, arguments) { values, access, loop in
+    ObjectCommand.run(flags, arguments) { values, client, loop in
       let mode = try values.applyMode(of: "apply")
       guard values.boolean("wait") || !values.isGiven("timeout") else {
         throw ObjectFailure("error: --timeout only works with --wait")
       }
-      let manifests = try await ManifestFiles(values: values, loop: loop).read(access)
-      var application = ManifestApplier(access: access)
-      application.mode = mode
-      if !values.text("field-manager").isEmpty {
-        application.fieldManager = values.text("field-manager")
-      }
-      try await application.run(manifests) { manifest, outcome in
-        printOutput("\(manifest.served.printedName)/\(manifest.name) \(outcome.rawValue)")
+      let manifests = try await ManifestFiles(
+        values: values, namespace: client.namespace, loop: loop
+      ).read(definitions: client.definitions).manifests
+      try await client.apply(manifests, mode: mode, fieldManager: values.givenText("field-manager"))
+      {
+        printOutput("\($0.served.printedName)/\($0.name) \($1.rawValue)")
       }
       guard values.boolean("wait") else { return 0 }
-      return try await ReadinessWait(access: access, loop: loop)
+      return try await ReadinessWait(client: client, loop: loop)
         .run(for: ManifestApply.ordered(manifests), timeout: values.duration("timeout"))
     }
   }

@@ -25,19 +25,13 @@ extension Command {
       "show-managed-fields", .boolean, help: "include managedFields in JSON and YAML output")
     flags.declare(
       "at", .text, help: "show the objects as they were at this point: \(HistoryQuery.pointHelp)")
-    flags.declareAPIAccess()
     return flags
   } run: { flags, arguments in
     if let values = try? flags.parse(arguments), values.isGiven("at") {
       return runOnEventLoop { try await PastListing(values: values).run(on: $0) }
     }
-    return ObjectCommand.run(flags, arguments) { values, access, _ in
-      if let flag = ["kubeconfig", "context", "dir"].first(where: values.isGiven) {
-        throw ObjectFailure(
-          "error: --\(flag) only works with --at; otherwise this command reads the store of "
-            + "the cluster in $KEELSON_DIR")
-      }
-      var listing = try await ObjectListing(access: access, values: values)
+    return ObjectCommand.run(flags, arguments) { values, client, _ in
+      var listing = try await ObjectListing(client: client, values: values)
       return try await listing.run()
     }
   }
@@ -53,15 +47,15 @@ struct ObjectListing {
     case name
   }
 
-  private let access: ObjectAccess
+  private let client: any ObjectClient
   private let values: FlagValues
   private let format: OutputFormat
   private let named: ResourceArgument
   private let selector: LabelSelector?
   private var table = TextTable.kubectl
 
-  init(access: ObjectAccess, values: FlagValues) async throws {
-    self.access = access
+  init(client: any ObjectClient, values: FlagValues) async throws {
+    self.client = client
     self.values = values
     guard let format = OutputFormat(rawValue: values.text("output")) else {
       throw ObjectFailure(
@@ -69,7 +63,7 @@ struct ObjectListing {
           + "\"\(values.text("output"))\", allowed formats are: json,name,wide,yaml")
     }
     self.format = format
-    named = try await access.argument(values.operands)
+    named = try await client.argument(values.operands)
     selector = try CommandKit.selector(values.text("selector"))
     if !named.objects.isEmpty, values.boolean("all-namespaces") {
       throw ObjectFailure(
@@ -87,7 +81,7 @@ struct ObjectListing {
     var revision: Int64 = 0
     if named.objects.isEmpty {
       for kind in named.kinds {
-        let (objects, listed) = try await access.list(
+        let (objects, listed) = try await client.list(
           kind, in: namespace(kind), skipsUnreadable: true)
         groups.append((kind, objects.filter { selector?.matches($0.meta.labels) ?? true }))
         revision = listed
@@ -103,7 +97,7 @@ struct ObjectListing {
   }
 
   private func namespace(_ kind: Kind) -> String? {
-    kind.isNamespaced && !values.boolean("all-namespaces") ? values.contextNamespace : nil
+    kind.isNamespaced && !values.boolean("all-namespaces") ? client.contextNamespace : nil
   }
 
   private func readNamed() async throws -> ([(kind: Kind, objects: [StoredObject])], Int64, Int32) {
@@ -113,9 +107,9 @@ struct ObjectListing {
     for target in named.objects {
       let key = ObjectKey(
         target.kind, namespace: namespace(target.kind) ?? "", name: target.name)
-      let read = try await access.client.range(RangeRequest(key: StoreKey.object(key).bytes))
-      revision = read.header?.revision ?? 0
-      guard let kv = read.kvs.first else {
+      let read = try await client.read(key)
+      revision = max(revision, read.revision)
+      guard let object = read.object else {
         if !values.boolean("ignore-not-found") {
           printError(
             "Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")
@@ -123,7 +117,6 @@ struct ObjectListing {
         }
         continue
       }
-      let object = try ObjectAccess.object(kv)
       if groups.last?.kind == target.kind {
         groups[groups.count - 1].objects.append(object)
       } else {
@@ -239,24 +232,22 @@ struct ObjectListing {
   // MARK: - Watching
 
   /// Prints every change until the process is stopped.
-  private mutating func watchChanges(_ kind: Kind, after revision: Int64) async throws {
+  private func watchChanges(_ kind: Kind, after revision: Int64) async throws {
     let names = Set(named.objects.map(\.name))
-    for try await batch in access.watch(kind, in: namespace(kind), after: revision) {
-      for event in batch.events {
-        guard let kv = event.type == .put ? event.kv : event.prevKv,
-          let stored = ObjectAccess.objectOrWarning(kv)
-        else { continue }
-        let object = Self.displayed(stored, as: kind)
-        guard names.isEmpty || names.contains(object.meta.name),
-          selector?.matches(object.meta.labels) ?? true
-        else { continue }
-        switch format {
-        case .json, .yaml: Self.show([document(object)], isOne: true, asYAML: format == .yaml)
-        case .name: printOutput(name(of: object, kind))
-        case .table, .wide:
-          printOutput(table.append([row(object, kind, isMixed: false)]), terminator: "")
-        }
-      }
+    var listing = self
+    try await client.watch(kind, in: namespace(kind), after: revision) { stored in
+      guard names.isEmpty || names.contains(stored.meta.name) else { return }
+      listing.show(changed: Self.displayed(stored, as: kind), kind)
+    }
+  }
+
+  private mutating func show(changed object: StoredObject, _ kind: Kind) {
+    guard selector?.matches(object.meta.labels) ?? true else { return }
+    switch format {
+    case .json, .yaml: Self.show([document(object)], isOne: true, asYAML: format == .yaml)
+    case .name: printOutput(name(of: object, kind))
+    case .table, .wide:
+      printOutput(table.append([row(object, kind, isMixed: false)]), terminator: "")
     }
   }
 }

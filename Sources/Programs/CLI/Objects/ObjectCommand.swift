@@ -1,8 +1,10 @@
 import Base
+import CLICore
 import Cluster
 import CommandKit
 import EtcdAPI
 import EventLoop
+import KubeClient
 import KubeClientCore
 import Linux
 import Objects
@@ -13,7 +15,20 @@ import StoreCommands
 
 /// The shared flags and the runner of the commands that operate on objects.
 enum ObjectCommand {
+  /// The flags that select a store.
+  private static let storeSettings = [
+    "endpoints", "cacert", "cert", "key", "insecure-skip-tls-verify", "master", "api-cacert",
+    "api-cert", "api-key", "scheduler-config",
+  ]
+
   static func flags(_ name: String, operands: String) -> FlagSet {
+    var flags = storeFlags(name, operands: operands)
+    flags.declareAPIAccess(default: "this host's cluster, then $KUBECONFIG, then ~/.kube/config")
+    return flags
+  }
+
+  /// Returns the flags of a command that needs the store.
+  static func storeFlags(_ name: String, operands: String) -> FlagSet {
     var flags = FlagSet(
       command: "keelson \(name)", operands: operands,
       environmentPrefixes: ["KEELSON_", "ETCDCTL_"])
@@ -37,17 +52,68 @@ enum ObjectCommand {
       help: "skip objects whose kind the cluster does not support, instead of failing")
   }
 
-  /// Parses the flags, connects and runs `body`. Returns 1 for any error, as kubectl does.
+  /// Parses the flags, and runs `body` with a client for the cluster that they select.
   static func run(
     _ flags: FlagSet, _ arguments: [String],
+    _ body: @escaping @Sendable (FlagValues, any ObjectClient, EventLoop) async throws -> Int32
+  ) -> Int32 {
+    reportingErrors(flags, arguments) { values in
+      switch try target(values) {
+      case .store:
+        let mismatch = values.isGiven("endpoints") ? nil : ClusterMismatch(values, usesStore: true)
+        return try withStore(flags, values) { access, loop in
+          if let path = access.admission?.directory {
+            noteIgnoredKubeconfig(values, clusterPath: path)
+          }
+          let client = StoreObjectClient(access: access, values: values, mismatch: mismatch)
+          return try await body(values, client, loop)
+        }
+      case .api:
+        let loop = try EventLoop()
+        Signal.pipe.ignore()
+        let api = try values.historyClient(loop: loop)
+        let given = values.isGiven("namespace") ? values.givenText("namespace") : nil
+        let client = APIObjectClient(client: api, namespace: given ?? api.context.namespace)
+        return try loop.runBlocking { try await body(values, client, loop) }
+      }
+    }
+  }
+
+  /// Parses the flags of `storeFlags`, and runs `body` with access to the store.
+  static func runOnStore(
+    _ flags: FlagSet, _ arguments: [String],
     _ body: @escaping @Sendable (FlagValues, ObjectAccess, EventLoop) async throws -> Int32
+  ) -> Int32 {
+    reportingErrors(flags, arguments) { values in
+      try withStore(flags, values) { try await body(values, $0, $1) }
+    }
+  }
+
+  private static func target(_ values: FlagValues) throws -> ClusterTarget {
+    if values.hasKubeconfigFlag,
+      let flag = storeSettings.first(where: { values.source(of: $0) == .commandLine })
+    {
+      throw BadFlag("--\(flag) cannot be combined with --kubeconfig, --context or --dir")
+    }
+    var selection = ClusterTarget.Selection()
+    selection.hasKubeconfigFlag = values.hasKubeconfigFlag
+    selection.hasStoreSettings = storeSettings.contains(where: values.isGiven)
+    selection.hasKubeconfigVariable = !kubeconfigVariablePaths().isEmpty
+    selection.hasDirectoryVariable = LocalStore.Host.process.hasChosenDirectory
+    selection.hasDefaultKubeconfig = (try? userKubeconfigPath()).map(Files.exists) ?? false
+    return ClusterTarget(selection, hasLocalStore: hasLocalStore)
+  }
+
+  /// Returns 1 for any error, as kubectl does.
+  private static func reportingErrors(
+    _ flags: FlagSet, _ arguments: [String], _ body: (FlagValues) throws -> Int32
   ) -> Int32 {
     if arguments.contains("--help") || arguments.contains("-h") {
       printOutput(flags.usage, terminator: "")
       return 0
     }
     do {
-      return try connected(flags, arguments, body)
+      return try body(parse(flags, arguments))
     } catch let error as FlagError {
       printError("error: \(error)\nSee '\(flags.command) --help' for usage.")
     } catch let failure as ObjectFailure {
@@ -71,12 +137,11 @@ enum ObjectCommand {
     return 1
   }
 
-  /// Parses the flags, and runs `body` with a client for the store that they specify.
-  static func connected<Value: Sendable>(
-    _ flags: FlagSet, _ arguments: [String], isQuiet: Bool = false,
-    _ body: @escaping @Sendable (FlagValues, ObjectAccess, EventLoop) async throws -> Value
+  /// Runs `body` with a client for the store that the flags specify.
+  static func withStore<Value: Sendable>(
+    _ flags: FlagSet, _ values: FlagValues, isQuiet: Bool = false,
+    _ body: @escaping @Sendable (ObjectAccess, EventLoop) async throws -> Value
   ) throws -> Value {
-    let values = try flags.parse(arguments, environment: settings(of: flags))
     let path = LocalStore.Host.process.clientFilePath
     let configuration = try ClientConfiguration(values)
     if let notice = configuration.notice, !isQuiet { printError(notice) }
@@ -85,80 +150,79 @@ enum ObjectCommand {
     // Other endpoints may belong to another cluster, whose writes this cluster's webhooks must not
     // check.
     let directory = values.text("endpoints").isEmpty ? Files.directory(of: path) : nil
-    if let directory, !isQuiet { warnIfKubeconfigIsIgnored(clusterPath: directory) }
     let admission = AdmissionAccess(values: values, directory: directory, loop: loop)
     return try loop.runBlocking {
       let client = try StoreClient(
         endpoints: configuration.endpoints, credentials: configuration.credentials,
         options: configuration.options, loop: loop)
       do {
-        let value = try await body(values, ObjectAccess(client: client, admission: admission), loop)
+        let value = try await body(ObjectAccess(client: client, admission: admission), loop)
         await client.close()
         return value
       } catch let error as StoreError {
         guard let directory else { throw error }
         let endpoints = configuration.endpoints
-        throw wrongHost(error, command: flags.command, directory: directory, endpoints) ?? error
+        throw wrongHost(error, flags, directory: directory, endpoints) ?? error
       }
     }
   }
 
-  /// Returns the explanation of an error whose cause is that the command cannot work on this host.
+  /// Returns the explanation of an error whose cause is that this host has no usable store.
   private static func wrongHost(
-    _ error: StoreError, command: String, directory: String, _ endpoints: [String]
+    _ error: StoreError, _ flags: FlagSet, directory: String, _ endpoints: [String]
   ) -> (any Error)? {
     let host = LocalStore.Host.process
-    let start = "error: '\(command)' connects directly to the store, and does not use a kubeconfig"
-    if case .status(.permissionDenied) = error,
-      let hosts = try? ClusterPlan.read(ClusterDirectory(directory))?.controlPlaneHostsOfWorker
+    let remote =
+      flags.flags.contains { $0.name == "kubeconfig" }
+      ? "pass --kubeconfig, set KUBECONFIG, or run the command on a control plane host"
+      : "run the command on a control plane host"
+    if case .status(.permissionDenied) = error, let hosts = controlPlaneHosts(ofWorkerIn: directory)
     {
       return ObjectFailure(
-        "\(start); this host is a worker node, which has no permission for that.\n"
-          + "Run the command on a control plane host (\(hosts.joined(separator: ", "))), "
-          + "or use kubectl.")
+        "error: this host is a worker node, which may not read the objects in the store.\n"
+          + "To reach the cluster, \(remote) (\(hosts.joined(separator: ", "))).")
     }
     let ports = endpoints.compactMap { $0.split(atLast: ":").flatMap { UInt16($0.after) } }
     guard !error.isRejection, !Files.exists(host.clientFilePath),
       !ports.contains(where: { host.isListening?($0) == true })
     else { return nil }
     return ObjectFailure(
-      "\(start); there is no cluster in \(directory).\n"
-        + "For a remote cluster, use kubectl, or run the command on a control plane host. For a "
+      "error: there is no cluster in \(directory).\nFor a remote cluster, \(remote). For a "
         + "cluster on this host, run the command as its owner, set KEELSON_DIR, or run 'keelson up'."
     )
   }
 
-  /// Without this warning, a user whose kubectl points elsewhere could change the wrong cluster.
-  private static func warnIfKubeconfigIsIgnored(clusterPath: String) {
-    guard let configured = Machine.environmentValue("KUBECONFIG"), !configured.isEmpty,
-      let local = try? Files.read(clusterPath + "/kubeconfig"),
-      (try? Files.read(configured)) != local
-    else { return }
-    printError("Note: this command ignores $KUBECONFIG and uses the cluster in \(clusterPath).")
+  /// Returns whether the user has access to all keys of a store on this host.
+  private static func hasLocalStore() -> Bool {
+    let host = LocalStore.Host.process
+    guard Files.exists(host.clientFilePath) else { return LocalStore.servesPlaintext(on: host) }
+    return controlPlaneHosts(ofWorkerIn: Files.directory(of: host.clientFilePath)) == nil
   }
 
-  /// Returns the connection settings from the environment. No other flag is read from it, so that
+  private static func controlPlaneHosts(ofWorkerIn directory: String) -> [String]? {
+    try? ClusterPlan.read(ClusterDirectory(directory))?.controlPlaneHostsOfWorker
+  }
+
+  /// Without this note, a user could assume that the permissions of `$KUBECONFIG` apply.
+  private static func noteIgnoredKubeconfig(_ values: FlagValues, clusterPath: String) {
+    guard !kubeconfigVariablePaths().isEmpty,
+      let local = try? KubeconfigContext(nil, paths: [clusterPath + "/kubeconfig"]),
+      (try? values.kubeconfigContext()) != local
+    else { return }
+    printError(
+      "Note: this command ignores $KUBECONFIG and uses the cluster in \(clusterPath); "
+        + "to use a kubeconfig, pass --kubeconfig.")
+  }
+
+  /// Parses the flags. Only the store's connection settings are read from the environment, so that
   /// `KEELSON_NAMESPACE` cannot redirect a delete.
-  private static func settings(of flags: FlagSet) -> [String: String] {
+  static func parse(_ flags: FlagSet, _ arguments: [String]) throws -> FlagValues {
     let environment = environmentVariables()
     var settings: [String: String] = [:]
     for flag in ClientConfiguration.environmentFlags {
       for name in flags.environmentNames(of: flag) { settings[name] = environment[name] }
     }
-    return settings
-  }
-}
-
-extension FlagValues {
-  /// The namespace that kubectl would use: that of `-n`, or else of the kubeconfig's context.
-  var contextNamespace: String {
-    let local = Files.directory(of: LocalStore.Host.process.clientFilePath) + "/kubeconfig"
-    let configured = Machine.environmentValue("KUBECONFIG")?.split(byte: ":").first.map(String.init)
-    guard !isGiven("namespace"), text("endpoints").isEmpty, case let path = configured ?? local,
-      let context = try? KubeconfigContext(
-        nil, in: Files.read(path), directory: Files.directory(of: path))
-    else { return text("namespace") }
-    return context.namespace
+    return try flags.parse(arguments, environment: settings)
   }
 }
 

@@ -11,10 +11,10 @@ import Registry
 
 /// The wait of `keelson apply --wait`. It prints each object's state whenever that changes.
 struct ReadinessWait {
-  let access: ObjectAccess
+  let client: any ObjectClient
   let loop: EventLoop
 
-  private static let pollInterval = Duration.milliseconds(200)
+  private static let pollIntervalMin = Duration.milliseconds(200)
   /// Each explanation reads much of the cluster, so only this many are printed.
   private static let explanationsMax = 10
 
@@ -23,12 +23,12 @@ struct ReadinessWait {
     let start = Machine.now()
     var seen: Set<ObjectKey> = []
     var pending = manifests.map(\.key).filter { seen.insert($0).inserted }
-    let applied = try await access.view(of: pending)
-    let classes = try await lateBindingClasses()
+    let applied = try await read(pending)
     var printed: [ObjectKey: ObjectReadiness] = [:]
     var view = applied
     while true {
       var failed: [ObjectKey] = []
+      let classes = try await lateBindingClasses(of: view.values)
       pending.removeAll { key in
         let readiness =
           view[key].map { object in
@@ -52,24 +52,49 @@ struct ReadinessWait {
         let problem = "timed out with \(pending.count) of \(seen.count) objects not ready"
         return try await fail(problem, explaining: pending, in: view)
       }
-      try await loop.sleep(for: Self.pollInterval)
-      view = try await access.view(of: pending)
+      try await loop.sleep(for: max((Machine.now() - start).pollInterval, Self.pollIntervalMin))
+      view = try await read(pending)
     }
   }
 
-  private func lateBindingClasses() async throws -> Set<String> {
-    let classes = try await access.list(.storageClass, in: nil, skipsUnreadable: true).objects
-    return Set(
-      classes.filter { $0.json["volumeBindingMode"] == "WaitForFirstConsumer" }.map(\.meta.name))
+  private func read(_ keys: [ObjectKey]) async throws -> [ObjectKey: StoredObject] {
+    var objects: [ObjectKey: StoredObject] = [:]
+    for key in keys { objects[key] = try await client.object(key) }
+    return objects
   }
 
-  private func fail(_ problem: String, explaining keys: [ObjectKey], in view: ClusterView)
+  /// Returns the storage classes that bind a claim only when a pod uses it.
+  private func lateBindingClasses(of objects: some Sequence<StoredObject>) async throws
+    -> Set<String>
+  {
+    let claims = objects.filter { $0.objectKey?.kind == .persistentVolumeClaim }
+    guard !claims.isEmpty else { return [] }
+    let mode = "WaitForFirstConsumer"
+    do {
+      let classes = try await client.list(.storageClass, in: nil, skipsUnreadable: true).objects
+      return Set(classes.filter { $0.json["volumeBindingMode"]?.string == mode }.map(\.meta.name))
+    } catch let rejection as Rejection where rejection.code == 403 {
+      // The user of a namespace may not read the classes, but the mode is also an event's reason.
+      var waiting: Set<String> = []
+      for namespace in Set(claims.map(\.meta.namespace)) {
+        let events = try await client.objects(.event, in: namespace).map { CoreV1.Event($0) }
+        waiting.formUnion(events.filter { $0.reason == mode }.map(\.involvedObject.uid))
+      }
+      return Set(
+        claims.filter { waiting.contains($0.meta.uid) }
+          .compactMap { CoreV1.PersistentVolumeClaim($0).spec.storageClassName })
+    }
+  }
+
+  private func fail(
+    _ problem: String, explaining keys: [ObjectKey], in view: [ObjectKey: StoredObject]
+  )
     async throws -> Int32
   {
     printError("error: \(problem); the changes were not rolled back")
     for key in keys.prefix(Self.explanationsMax) {
       guard let object = view[key]?.named(as: key.kind) else { continue }
-      printError(try await access.explanation(of: object).sentence)
+      printError(try await client.diagnose(object).sentence)
     }
     return 1
   }

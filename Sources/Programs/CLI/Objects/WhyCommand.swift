@@ -27,15 +27,15 @@ extension Command {
     flags.declareSchedulerFile()
     return flags
   } run: { flags, arguments in
-    ObjectCommand.run(flags, arguments) { values, access, loop in
-      try await WhyRun(access: access, values: values, loop: loop).run()
+    ObjectCommand.run(flags, arguments) { values, client, loop in
+      try await WhyRun(client: client, values: values, loop: loop).run()
     }
   }
 }
 
 /// One run of `keelson why`: reads the objects and prints an explanation for each.
 private struct WhyRun {
-  let access: ObjectAccess
+  let client: any ObjectClient
   let values: FlagValues
   let loop: EventLoop
 
@@ -50,7 +50,7 @@ private struct WhyRun {
     var code: Int32 = 0
     var health: HealthQuery?
     for key in try await keys() {
-      guard let object = try await access.object(key)?.named(as: key.kind) else {
+      guard let object = try await client.object(key)?.named(as: key.kind) else {
         printError("Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")
         if key.kind == .pod {
           printError(
@@ -60,39 +60,37 @@ private struct WhyRun {
         code = 1
         continue
       }
-      let explanation = try await access.explanation(
-        of: object, scheduling: try values.scheduling())
-      printOutput(explanation.sentence)
-      if HealthQuery.kinds.contains(key.kind), !values.isGiven("endpoints") {
-        if health == nil {
-          health = await HealthQuery(directory: access.admission?.directory, loop: loop)
-        }
+      let diagnosis = try await client.diagnose(object)
+      printOutput(diagnosis.sentence)
+      if HealthQuery.kinds.contains(key.kind), let directory {
+        if health == nil { health = await HealthQuery(directory: directory, loop: loop) }
         for line in health?.lines(about: object) ?? [] { printOutput(line) }
       }
       // A bound claim fails for reasons on its node, and not because of a change.
-      if explanation.chain.count > 1 || explanation.suggestion != nil,
-        object.json["status"]?["phase"] != "Bound",
+      if diagnosis.hasCause, object.json["status"]?["phase"] != "Bound",
         let change = await lastChange(before: object)
       {
         printOutput(CommandReport.lastChange(change))
       }
-      if values.boolean("all"), !explanation.details.isEmpty {
-        printOutput("\n" + explanation.details, terminator: "")
+      if values.boolean("all"), !diagnosis.details.isEmpty {
+        printOutput("\n" + diagnosis.details, terminator: "")
       }
     }
     return code
   }
 
+  /// The cluster's directory, if the command uses the store on this host.
+  private var directory: String? { (client as? StoreObjectClient)?.access.admission?.directory }
+
   /// Returns nil on any error, because `why` must also work while no API server runs.
   private func lastChange(before failing: StoredObject) async -> JSONValue? {
-    guard let directory = access.admission?.directory,
-      let client = try? APIClient(kubeconfig: directory + "/kubeconfig", loop: loop)
-    else { return .none }
-    return try? await LastChange(access: access, client: client).find(for: failing)
+    let local = directory.flatMap { try? APIClient(kubeconfig: $0 + "/kubeconfig", loop: loop) }
+    guard let api = (client as? APIObjectClient)?.client ?? local else { return .none }
+    return try? await LastChange(objects: client, client: api).find(for: failing)
   }
 
   private func keys() async throws -> [ObjectKey] {
-    let namespace = values.text("namespace")
+    let namespace = client.namespace
     func key(_ kind: Kind, _ name: String) -> ObjectKey {
       ObjectKey(kind, namespace: kind.isNamespaced ? namespace : "", name: name)
     }
@@ -101,11 +99,14 @@ private struct WhyRun {
       throw ObjectFailure("error: specify an object, \(examples)")
     }
     guard values.operands.count == 1, !first.contains(byte: "/") else {
-      return try await access.argument(values.operands).objects.map { key($0.kind, $0.name) }
+      return try await client.argument(values.operands).objects.map { key($0.kind, $0.name) }
     }
-    let candidates = Self.commonKinds.map { key($0, first) }
-    let view = try await access.view(of: candidates)
-    let found = candidates.filter { view[$0] != nil }
+    var found: [ObjectKey] = []
+    for candidate in Self.commonKinds.map({ key($0, first) }) {
+      do {
+        if try await client.object(candidate) != nil { found.append(candidate) }
+      } catch let rejection as Rejection where rejection.code == 403 && candidate.kind != .pod {}
+    }
     guard found.isEmpty else { return found }
     throw ObjectFailure(
       "error: no workload, pod, Service, Ingress, PVC or node is named \"\(first)\" in namespace "
@@ -126,10 +127,9 @@ extension FlagValues {
   func scheduling() throws -> SchedulerConfiguration {
     do {
       let defaultFile = ClusterDirectory.defaultPath + ClusterDirectory.schedulerFileName
-      let usesDefault = !isGiven("scheduler-config") && !isGiven("endpoints")
-      return usesDefault && Files.exists(defaultFile)
-        ? try SchedulerConfiguration(file: defaultFile)
-        : try schedulerConfiguration("scheduler-config")
+      if isGiven("scheduler-config") { return try schedulerConfiguration("scheduler-config") }
+      return !isGiven("endpoints") && Files.exists(defaultFile)
+        ? try SchedulerConfiguration(file: defaultFile) : SchedulerConfiguration()
     } catch {
       throw ObjectFailure("error: \(error.message)")
     }

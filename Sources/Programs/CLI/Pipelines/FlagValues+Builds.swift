@@ -34,7 +34,7 @@ extension FlagValues {
       guard try await client.toolbox().program != nil else { throw BuildFailure(Toolbox.outdated) }
     } catch let missing as BuildFailure {
       let directory = try ClusterDirectory(clusterPath(self))
-      guard try kubeconfigPath() == directory.kubeconfig else { throw missing }
+      guard try kubeconfigPaths() == [directory.kubeconfig] else { throw missing }
       let host = AddOnHost(
         addOn: .pipelines, plan: try .existing(in: directory), directory: directory)
       try await AddOnSession(host, timeout: .seconds(120), loop: loop).enable(assigning: [])

@@ -34,11 +34,11 @@ extension HistoryReader {
       at: request.revision,
       settings: settings,
       context: PlanContext(now: now, random: PRNG(seed: UInt64(bitPattern: now.milliseconds))))
-    forecast.restrict { key in
+    forecast.restrict(to: { key in
       [key.kind, .pod].allSatisfy {
         request.allows(AccessAttributes("list", $0, in: key.namespace))
       }
-    }
+    })
     return forecast
   }
 }

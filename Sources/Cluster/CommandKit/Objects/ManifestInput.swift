@@ -1,0 +1,36 @@
+public import Base
+public import ReconcilerKit
+public import Registry
+import Schemas
+
+/// The text of manifest files, and the namespace to read them in.
+public struct ManifestInput: Sendable {
+  public typealias File = (name: String, text: Bytes)
+
+  public let files: [File]
+  /// The namespace of the manifests that have none.
+  public let namespace: String
+  public let isNamespaceGiven: Bool
+
+  public init(files: [File], namespace: String, isNamespaceGiven: Bool) {
+    (self.files, self.namespace, self.isNamespaceGiven) = (files, namespace, isNamespaceGiven)
+  }
+
+  /// Parses the files. `definitions` is called only if they have a kind that is not built in.
+  public func read(definitions: () async throws -> ClusterView) async throws -> ManifestReader {
+    let reader = read(APITypes())
+    guard !reader.unknownKinds.isEmpty else { return reader }
+    let apply = ManifestApply(
+      registry: ObjectRegistry(writer: "keelson"), mode: .serverSide(force: true))
+    return read(
+      apply.types(
+        after: reader.manifests, in: try await definitions(), context: ObjectAccess.context()))
+  }
+
+  private func read(_ types: APITypes) -> ManifestReader {
+    var reader = ManifestReader(
+      namespace: namespace, isNamespaceGiven: isNamespaceGiven, types: types)
+    for file in files { reader.read(file.text, file: file.name) }
+    return reader
+  }
+}

@@ -1,0 +1,63 @@
+import Base
+public import Objects
+public import ReconcilerKit
+public import Registry
+
+/// Forecasts for a user, which must not reveal objects that the user may not read.
+extension Forecast {
+  /// Stands for the names of webhooks and policies.
+  static let admissionKey = ObjectKey(.validatingWebhookConfiguration, name: "")
+
+  /// Predicts the writes that the user may perform, and reports each other write as a problem.
+  public init(
+    of writes: [Write], in view: ClusterView, at revision: Int64, settings: Settings,
+    context: PlanContext, allows: (AccessAttributes) -> Bool
+  ) {
+    var (allowed, forbidden) = ([Write](), [Finding]())
+    for write in writes {
+      let key = write.key
+      // `get` comes first, because the other verb depends on whether the object exists.
+      let verb = ["get", Self.verb(of: write, exists: view[key] != nil)].first {
+        !allows(AccessAttributes($0, key.kind, in: key.scope, name: $0 == "create" ? "" : key.name))
+      }
+      if let verb {
+        forbidden.append(Finding(key, "forbidden: you may not \(verb) \(key.kind.qualifiedPlural)"))
+      } else {
+        allowed.append(write)
+      }
+    }
+    self.init(of: allowed, in: view, at: revision, settings: settings, context: context)
+    let written = Set(allowed.map(\.key))
+    restrict { kind, key in
+      kind == key.kind && written.contains(key)
+        || allows(AccessAttributes("list", kind, in: key.namespace))
+    }
+    problems = forbidden + problems
+  }
+
+  /// Removes the results for objects that are not visible, and the factors that are not predicted.
+  public mutating func restrict(to isVisible: (ObjectKey) -> Bool) {
+    restrict { isVisible($1) }
+    unknowns = [:]
+  }
+
+  private static func verb(of write: Write, exists: Bool) -> String {
+    switch write {
+    case .set(_, nil): "delete"
+    case .set: exists ? "update" : "create"
+    case .apply: exists ? "patch" : "create"
+    }
+  }
+
+  /// `mayRead` tells whether the user may read an object, or the pods in its namespace.
+  private mutating func restrict(_ mayRead: (Kind, ObjectKey) -> Bool) {
+    func isHidden(_ key: ObjectKey?) -> Bool { key.map { !mayRead($0.kind, $0) } ?? false }
+    workloads.removeAll { isHidden($0.key) || !mayRead(.pod, $0.key) }
+    warnings.removeAll { isHidden($0.key) }
+    problems.removeAll { isHidden($0.key) }
+    if isHidden(Self.admissionKey), unknowns.values.contains(Self.admissionKey) {
+      unknowns["the decisions of admission webhooks and policies"] = .some(nil)
+    }
+    unknowns = unknowns.filter { !isHidden($0.value) }
+  }
+}

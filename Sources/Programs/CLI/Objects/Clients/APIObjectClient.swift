@@ -1,0 +1,175 @@
+import Base
+import CLICore
+import CommandKit
+import Daemons
+import HTTP
+import JSON
+import KubeClient
+import KubeClientCore
+import Objects
+import ReconcilerKit
+import Registry
+import Transport
+
+/// Runs object commands through the API, with the permissions of a kubeconfig's user.
+///
+/// A response with an error status is thrown as `Rejection.denied`.
+struct APIObjectClient: ObjectClient {
+  let client: APIClient
+  let namespace: String
+
+  var contextNamespace: String { namespace }
+
+  /// The server waits for admission webhooks, or predicts a rollout.
+  private static let timeout = Duration.seconds(120)
+
+  func definitions() async throws -> ClusterView {
+    let kind = Kind.customResourceDefinition
+    do {
+      return ClusterView(try await objects(kind, in: nil))
+    } catch let rejection as Rejection where rejection.code == 403 {
+      let items = try await sendToKeelson("GET", "/page/api/definitions").at("items").elements
+      return ClusterView(items.map { Self.object($0, kind) })
+    }
+  }
+
+  func read(_ key: ObjectKey) async throws -> (object: StoredObject?, revision: Int64) {
+    do {
+      let object = Self.object(try await send("GET", Self.path(key)).json, key.kind)
+      return (object, object.modRevision)
+    } catch let rejection as Rejection where rejection.code == 404 {
+      return (nil, 0)
+    }
+  }
+
+  func list(_ kind: Kind, in namespace: String?, skipsUnreadable: Bool) async throws -> (
+    objects: [StoredObject], revision: Int64
+  ) {
+    let path = try Self.path(kind, in: namespace) + "?limit=500&continue="
+    var (objects, token) = ([StoredObject](), "")
+    while true {
+      let page = try await send("GET", path + PercentEncoding.encoded(token)).json
+      objects += page.at("items").elements.map { Self.object($0, kind) }
+      token = page.at("metadata", "continue").string ?? ""
+      if token.isEmpty { return (objects, Self.revision(of: page)) }
+    }
+  }
+
+  func watch(
+    _ kind: Kind, in namespace: String?, after revision: Int64, onChange: (StoredObject) -> Void
+  ) async throws {
+    var revision = revision
+    for await change in client.watchCollection(try Self.path(kind, in: namespace)) {
+      var changed: [JSONValue] = []
+      switch change {
+      case .listed(let objects): changed = objects.filter { Self.revision(of: $0) > revision }
+      case .changed(let object), .removed(let object): changed = [object]
+      case .interrupted(let failure): if failure.isPermanent { throw failure }
+      }
+      for object in changed {
+        revision = max(revision, Self.revision(of: object))
+        onChange(Self.object(object, kind))
+      }
+    }
+  }
+
+  func apply(
+    _ manifests: [Manifest], mode: ManifestApply.Mode, fieldManager: String?,
+    onApplied: (Manifest, ManifestApply.Outcome) -> Void
+  ) async throws {
+    try await APIManifestApplier(client: self, mode: mode, fieldManager: fieldManager)
+      .run(ManifestApply.ordered(manifests), onApplied)
+  }
+
+  func delete(_ key: ObjectKey, options: DeleteOptions) async throws -> String? {
+    var body = JSONObject()
+    body["gracePeriodSeconds"] = options.gracePeriodSeconds.map { .number($0) }
+    body["propagationPolicy"] = options.propagation.map { .string($0.rawValue) }
+    do {
+      let (json, warnings) = try await send("DELETE", Self.path(key), .object(body))
+      for warning in warnings { printError("Warning: \(warning)") }
+      return json.at("details", "uid").string ?? json.uid
+    } catch let rejection as Rejection where rejection.code == 404 {
+      return nil
+    }
+  }
+
+  func diagnose(_ object: StoredObject) async throws -> Diagnosis {
+    let query = [
+      "resource": object.objectKey?.kind.qualifiedPlural ?? "", "namespace": object.meta.namespace,
+      "name": object.meta.name,
+    ].sorted(by: <).map { "\($0)=\(PercentEncoding.encoded($1))" }.joined(separator: "&")
+    let json = try await sendToKeelson("GET", "/page/api/why?\(query)")
+    return Diagnosis(
+      sentence: json.text("sentence"), details: json.text("details"),
+      hasCause: json.texts("chain").count > 1 || !json.text("remedy").isEmpty)
+  }
+
+  func plan(_ request: PlanRequest) async throws -> JSONValue {
+    try await sendToKeelson("POST", "/page/api/plan", request.json)
+  }
+
+  // MARK: - Requests
+
+  /// Returns the body and the warnings of a successful response.
+  func send(
+    _ method: Bytes, _ path: String, _ body: JSONValue? = .none,
+    as type: String = "application/json"
+  ) async throws -> (json: JSONValue, warnings: [String]) {
+    let response = try await client.send(
+      method, path, contentType: body.map { _ in type }, body: Bytes(body?.text() ?? ""),
+      timeout: Self.timeout)
+    if response.status.rawValue >= 400, let status = try? JSONValue(parsing: response.body),
+      status["kind"] == "Status"
+    {
+      throw Rejection.denied(Denial(status: status))
+    }
+    // Each field has the form `299 - "text"` (RFC 7234, section 5.5).
+    let warnings = response.fields.filter { $0.name == "warning" }.compactMap {
+      try? JSONValue(parsing: $0.value.dropFirst("299 - ".count)).string
+    }
+    return (try JSONValue(response: response.body, status: Int(response.status.rawValue)), warnings)
+  }
+
+  /// Sends a request that Kubernetes and earlier releases do not serve.
+  private func sendToKeelson(_ method: Bytes, _ path: String, _ body: JSONValue? = .none)
+    async throws -> JSONValue
+  {
+    do {
+      return try await send(method, path, body).json
+    } catch Rejection.denied(let denial) where denial.code == 404 && denial.details?["name"] == nil
+    {
+      throw ObjectFailure(
+        "error: the API server at \(client.context.server.authority) does not support this "
+          + "command; upgrade the cluster, or use kubectl")
+    }
+  }
+
+  /// Returns the path of a collection. A nil or empty namespace means the whole cluster.
+  static func path(_ kind: Kind, in namespace: String?) throws -> String {
+    let scope = try namespace.flatMap { $0.isEmpty ? nil : "/namespaces/\(try segment($0))" }
+    return "\(ObjectAddress.root(of: kind.apiVersion))\(scope ?? "")/\(kind.plural)"
+  }
+
+  static func path(_ key: ObjectKey) throws -> String {
+    try "\(path(key.kind, in: key.namespace))/\(segment(key.name))"
+  }
+
+  /// Rejects a name that would address something else. An empty one would delete a collection.
+  private static func segment(_ name: String) throws -> String {
+    guard !["", ".", ".."].contains(name), !name.contains(byte: "/") else {
+      throw ObjectFailure("error: invalid name \(GoText.quoted(name))")
+    }
+    return PercentEncoding.encoded(name)
+  }
+
+  static func object(_ json: JSONValue, _ kind: Kind) -> StoredObject {
+    StoredObject(
+      key: .object(ObjectKey(kind, namespace: json.namespace, name: json.name)),
+      json: json.object ?? JSONObject(), createRevision: 0, modRevision: revision(of: json))
+  }
+
+  private static func revision(of json: JSONValue) -> Int64 {
+    json.at("metadata", "resourceVersion").string.flatMap { Int64($0) } ?? 0
+  }
+}

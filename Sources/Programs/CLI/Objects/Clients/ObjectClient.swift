@@ -1,0 +1,83 @@
+import Base
+import CommandKit
+import Daemons
+import JSON
+import Objects
+import ReconcilerKit
+import Registry
+
+/// The operations of the object commands, on the store or through the API; see `ClusterTarget`.
+protocol ObjectClient: Sendable {
+  /// The namespace of `apply`, `delete` and `why`.
+  var namespace: String { get }
+  /// The namespace of `get` and `plan`.
+  var contextNamespace: String { get }
+
+  /// Returns the CustomResourceDefinitions.
+  func definitions() async throws -> ClusterView
+  /// Returns the object, if it exists, and a revision at which it had that state.
+  func read(_ key: ObjectKey) async throws -> (object: StoredObject?, revision: Int64)
+  /// Returns the objects of a kind. A nil namespace means all namespaces.
+  func list(_ kind: Kind, in namespace: String?, skipsUnreadable: Bool) async throws -> (
+    objects: [StoredObject], revision: Int64
+  )
+  /// Calls `onChange` with each object that changes or is deleted after the revision.
+  func watch(
+    _ kind: Kind, in namespace: String?, after revision: Int64, onChange: (StoredObject) -> Void
+  ) async throws
+
+  /// Validates all manifests, and then applies them in order.
+  func apply(
+    _ manifests: [Manifest], mode: ManifestApply.Mode, fieldManager: String?,
+    onApplied: (Manifest, ManifestApply.Outcome) -> Void
+  ) async throws
+  /// Requests the deletion. Returns the object's UID, or nil if the object does not exist.
+  func delete(_ key: ObjectKey, options: DeleteOptions) async throws -> String?
+
+  /// Returns the output of `keelson why`.
+  func diagnose(_ object: StoredObject) async throws -> Diagnosis
+  /// Returns the output of `keelson plan -o json`.
+  func plan(_ request: PlanRequest) async throws -> JSONValue
+}
+
+/// The explanation of an object's state.
+struct Diagnosis {
+  let sentence: String
+  /// The scheduler's result for each node.
+  let details: String
+  /// Whether the sentence names the cause of a problem.
+  let hasCause: Bool
+}
+
+extension ObjectClient {
+  func object(_ key: ObjectKey) async throws -> StoredObject? { try await read(key).object }
+
+  func objects(_ kind: Kind, in namespace: String?) async throws -> [StoredObject] {
+    try await list(kind, in: namespace, skipsUnreadable: false).objects
+  }
+
+  /// Parses the operands that name resources and objects.
+  func argument(_ operands: [String]) async throws -> ResourceArgument {
+    let names = operands.first?.split(byte: ",") ?? []
+    // Definitions can be megabytes long, so they are read only for a kind that is not built in.
+    // Custom kinds may be in the category `all`.
+    do throws(ResourceArgument.Failure) {
+      if !names.contains("all") { return try ResourceArgument(operands) }
+    } catch .unknown {
+      // A CustomResourceDefinition may define the name.
+    } catch {
+      throw ObjectFailure("error: \(error)")
+    }
+    let types = try await definitions().types
+    do throws(ResourceArgument.Failure) {
+      return try ResourceArgument(operands, types: types)
+    } catch {
+      throw ObjectFailure("error: \(error)")
+    }
+  }
+}
+
+extension Duration {
+  /// The interval between two reads of an object, after a wait of this length.
+  var pollInterval: Duration { min(max(self / 10, .milliseconds(20)), .seconds(1)) }
+}
