@@ -6,7 +6,15 @@ from dataclasses import dataclass
 
 import shop
 from machines import Machine
-from test_status import DIRECTORY, commands, failing, hung, listener, powered_off, signal
+from test_status import (
+    DIRECTORY,
+    commands,
+    failing,
+    hung,
+    listener,
+    powered_off,
+    signal,
+)
 
 PODS, SERVICES = "10.244.0.0/16", "10.96.0.0/16"
 HAPROXY = "$(cat /run/keelson-ingress-*/haproxy.pid)"

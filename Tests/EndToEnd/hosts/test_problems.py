@@ -8,7 +8,7 @@ import lab
 import shop
 from machines import API_ADDRESS, OWN_ADDRESS
 from test_external_services import alerting
-from test_status import DIRECTORY, StatusCase, commands, dropping, listener
+from test_status import DIRECTORY, StatusCase, dropping, listener
 
 CLAIM = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"},
          "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "16Mi"}}}}
