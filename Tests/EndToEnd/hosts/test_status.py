@@ -260,10 +260,12 @@ class OneControlHost(StatusCase):
     def test_why_and_get_explain_where_they_work(self):
         self.start("--runtime process")
         laptop = self.enterContext(Machine("laptop", 3))
-        laptop.run("mkdir -p /root/.kube; cat > /root/.kube/config", input=(self.c1.disk / "kubeconfig").read_text())
         for command in "keelson why node/n1", "keelson get pods":
-            self.assertRegex(self.n1.fails(command), r"(?s)is a worker node.*control plane host \(c1\), or use kubectl")
-            self.assertRegex(laptop.fails(command), "(?s)does not use a kubeconfig.*use kubectl")
+            self.assertRegex(self.n1.fails(command), r"(?s)is a worker node.*--kubeconfig.*control plane host \(c1\)")
+            self.assertRegex(laptop.fails(command), "(?s)there is no cluster.*--kubeconfig")
+        for host in laptop, self.n1:
+            host.run("mkdir -p /root/.kube; cat > /root/.kube/config", input=(self.c1.disk / "kubeconfig").read_text())
+            self.assertIn("node/n1 is ready", host.run("keelson why node/n1"))
         self.c1.run("keelson down")
         self.assertIn("store is not responding", self.c1.fails("keelson get pods --command-timeout 1s"))
 

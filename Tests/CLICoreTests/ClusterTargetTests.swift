@@ -1,0 +1,40 @@
+import CLICore
+import Testing
+
+@Suite struct `The cluster of an object command` {
+  private static let selections: [ClusterTarget.Selection] = (0..<32).map { bits in
+    var selection = ClusterTarget.Selection()
+    selection.hasKubeconfigFlag = bits & 1 != 0
+    selection.hasStoreSettings = bits & 2 != 0
+    selection.hasKubeconfigVariable = bits & 4 != 0
+    selection.hasDirectoryVariable = bits & 8 != 0
+    selection.hasDefaultKubeconfig = bits & 16 != 0
+    return selection
+  }
+
+  @Test func `a kubeconfig flag always selects the API`() {
+    for selection in Self.selections where selection.hasKubeconfigFlag {
+      #expect(ClusterTarget(selection) { true } == .api)
+    }
+  }
+
+  @Test func `without a kubeconfig flag, a command that can reach a store uses it`() {
+    for selection in Self.selections where !selection.hasKubeconfigFlag {
+      #expect(ClusterTarget(selection) { true } == .store)
+      if selection.hasStoreSettings { #expect(ClusterTarget(selection) { false } == .store) }
+    }
+  }
+
+  @Test func `a host without a store uses KUBECONFIG, or else the default kubeconfig`() {
+    var (variable, file) = (ClusterTarget.Selection(), ClusterTarget.Selection())
+    (variable.hasKubeconfigVariable, file.hasDefaultKubeconfig) = (true, true)
+    #expect(ClusterTarget(variable) { false } == .api)
+    #expect(ClusterTarget(file) { false } == .api)
+  }
+
+  @Test func `an empty KEELSON_DIR does not lead to the default kubeconfig`() {
+    var selection = ClusterTarget.Selection()
+    (selection.hasDirectoryVariable, selection.hasDefaultKubeconfig) = (true, true)
+    #expect(ClusterTarget(selection) { false } == .store)
+  }
+}
