@@ -1,4 +1,5 @@
 public import Base
+public import JSON
 public import ReconcilerKit
 public import Registry
 import Schemas
@@ -11,6 +12,7 @@ public struct ManifestInput: Sendable {
   /// The namespace of the manifests that have none.
   public let namespace: String
   public let isNamespaceGiven: Bool
+  public var yamlOptions = YAMLOptions()
 
   public init(files: [File], namespace: String, isNamespaceGiven: Bool) {
     (self.files, self.namespace, self.isNamespaceGiven) = (files, namespace, isNamespaceGiven)
@@ -30,6 +32,7 @@ public struct ManifestInput: Sendable {
   private func read(_ types: APITypes) -> ManifestReader {
     var reader = ManifestReader(
       namespace: namespace, isNamespaceGiven: isNamespaceGiven, types: types)
+    reader.yamlOptions = yamlOptions
     for file in files { reader.read(file.text, file: file.name) }
     return reader
   }

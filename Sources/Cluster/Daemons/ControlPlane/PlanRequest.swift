@@ -88,6 +88,8 @@ extension PlanRequest {
     input = ManifestInput(
       files: files, namespace: json["namespace"]?.string ?? "default",
       isNamespaceGiven: json["isNamespaceGiven"] == true)
+    // The limit on expanded aliases applies to the whole request.
+    input.yamlOptions.aliasBytesMax /= max(files.count, 1)
     mode = json["serverSide"] == true ? .serverSide(force: json["force"] == true) : .clientSide
     fieldManager = json["fieldManager"]?.string
     pruneSelector = json["prune"]?.string ?? ""

@@ -1,5 +1,5 @@
 public import Base
-import JSON
+public import JSON
 import Objects
 public import Schemas
 
@@ -11,6 +11,7 @@ public struct ManifestReader: Sendable {
   /// kubectl.
   public let isNamespaceGiven: Bool
   private let types: APITypes
+  public var yamlOptions = YAMLOptions()
   /// The parsed manifests, in input order.
   public private(set) var manifests: [Manifest] = []
   public private(set) var problems: [ManifestProblem] = []
@@ -33,7 +34,7 @@ public struct ManifestReader: Sendable {
     let documents: [YAMLDocument]
     do throws(YAMLError) {
       text = try Self.terminated(YAMLEncoding.utf8(text))
-      documents = try YAMLDocument.documents(in: text)
+      documents = try YAMLDocument.documents(in: text, options: yamlOptions)
     } catch {
       let problem = ManifestProblem(file: file, position: error.position, text: error.reason.text)
       problems.append(
