@@ -276,7 +276,7 @@ let table = [
       "ReconcilerKit", "Registry", "Reconcilers", "ReconcilerRuntimeCore", "APIServerCore",
       "NodeNetwork", "NodeAgentCore", "NodeAgent",
     ]),
-  Row("ClusterCore", "Cluster", .pure, ["Base", "JSON", "ImageStoreCore"]),
+  Row("ClusterCore", "Cluster", .pure, ["Base", "JSON", "EtcdAPI", "ImageStoreCore"]),
   Row(
     "Daemons", "Cluster", .shell,
     [

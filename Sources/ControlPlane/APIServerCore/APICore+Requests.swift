@@ -346,7 +346,7 @@ extension APICore {
 
   /// Converts a definite rejection by the store to a status for the client.
   private static func status(of status: EtcdStatus) -> APIStatus {
-    if status == .requestTooLarge || status.text.hasPrefix("grpc: received message larger") {
+    if status.isRequestTooLarge {
       return APIStatus(
         413, "RequestEntityTooLarge", "Request entity too large for the store: \(status.text)")
     }

@@ -88,7 +88,7 @@ public enum CELRuntimeError: Error, Equatable, Sendable, CustomStringConvertible
   case failed(String)
   case overBudget
 
-  static let noOverload = failed("no such overload")
+  public static let noOverload = failed("no such overload")
 
   public var description: String {
     switch self {

@@ -1,3 +1,5 @@
+import Base
+
 /// The errors of etcd 3.6 (api/v3rpc/rpctypes). Clients compare the messages, so they must match
 /// exactly.
 extension EtcdStatus {
@@ -108,6 +110,9 @@ extension EtcdStatus {
   public static let timedOutWaitApplied = EtcdStatus(
     code: 14, text: "etcdserver: request timed out, waiting for the applied index took too long")
   public static let unhealthy = EtcdStatus(code: 14, text: "etcdserver: unhealthy cluster")
+  /// Only Keelson's store returns this status.
+  public static let diskStalled = EtcdStatus(
+    code: 14, text: "etcdserver: this member's disk is not responding")
 
   // 15 DataLoss
   public static let corrupt = EtcdStatus(code: 15, text: "etcdserver: corrupt cluster")
@@ -129,4 +134,12 @@ extension EtcdStatus {
   /// Specific to Keelson: the changes of an import do not follow the store's last change.
   public static let importOutOfOrder = EtcdStatus(
     code: 9, text: "import: these changes do not follow the store's last one")
+}
+
+extension EtcdStatus {
+  /// Whether the store or gRPC rejected a request because of its size. gRPC has no code for that,
+  /// so its text is part of the protocol.
+  public var isRequestTooLarge: Bool {
+    self == .requestTooLarge || code == 8 && text.contains(bytes: "message larger than max")
+  }
 }

@@ -136,10 +136,3 @@ extension PrefixReconciler {
     Compare(target: .mod, key: fullKey(key, in: source), targetUnion: .modRevision(revision))
   }
 }
-
-extension EtcdStatus {
-  /// Whether the store or gRPC rejected a request because of its size.
-  fileprivate var isRequestTooLarge: Bool {
-    self == .requestTooLarge || (code == 8 && text.contains(bytes: "message larger than max"))
-  }
-}

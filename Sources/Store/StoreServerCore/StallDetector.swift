@@ -14,8 +14,7 @@ public enum Stall: Hashable, Sendable {
   /// The error status for health checks and rejected requests.
   public var status: EtcdStatus {
     switch self {
-    case .disk, .ownDisk:
-      EtcdStatus(code: 14, text: "etcdserver: this member's disk is not responding")
+    case .disk, .ownDisk: .diskStalled
     case .commit: EtcdStatus(code: 14, text: "etcdserver: a quorum is not committing writes")
     }
   }

@@ -64,8 +64,10 @@ final class TargetTLS {
       context = try TLSContext(settings)
     } catch {
       // The path means nothing to the author of the Secret.
-      guard "\(error)".contains(path) else { throw error }
-      throw UnusableIdentity()
+      switch error {
+      case .file(path, _, _), .encryptedKey(path), .keyMismatch(path, _): throw UnusableIdentity()
+      default: throw error
+      }
     }
     self.keyFile = keyFile
   }

@@ -88,7 +88,7 @@ struct HostStore {
     do throws(StoreError) {
       _ = try await client.memberRemove(id: id)
     } catch {
-      guard error.description.contains(bytes: EtcdStatus.unhealthy.text) else { throw error }
+      guard error == .status(.unhealthy) else { throw error }
       throw CommandError(
         "cannot remove \(host.name), because the store would lose its quorum (\(error))",
         advice: "first start or remove the hosts that are down; 'keelson status' lists them")
@@ -103,7 +103,7 @@ struct HostStore {
     } catch {
       // A store that is over its quota accepts only deletions. The control plane hosts see them and
       // write the tombstone later.
-      guard error.description.contains(bytes: "database space exceeded") else { throw error }
+      guard error == .status(.noSpace) else { throw error }
       try await commit(writes.dropLast())
     }
   }

@@ -1,4 +1,5 @@
 public import Base
+import EtcdAPI
 
 /// The health that a host observes locally. The host agent serves it to the other hosts.
 public struct HostHealth: Hashable, Sendable {
@@ -151,10 +152,8 @@ public struct MemberHealth: Hashable, Sendable {
     self.url = url
   }
 
-  /// Whether a write to the member's disk is overdue. The status response has only this text.
-  public var isDiskStalled: Bool {
-    errors.contains { $0.hasSuffix(bytes: "disk is not responding") }
-  }
+  /// Whether a write to the member's disk is overdue.
+  public var isDiskStalled: Bool { errors.contains(EtcdStatus.diskStalled.text) }
 
   /// The alarms that the member knows, each with the hexadecimal ID of the affected member.
   var alarms: [(name: String, member: String)] {

@@ -2,10 +2,16 @@
 public struct CommandError: Error, CustomStringConvertible {
   public let message: String
   public let advice: String
+  /// Set for the errors that a caller handles differently from others.
+  public let cause: Cause?
 
-  public init(_ message: String, advice: String = "") {
-    self.message = message
-    self.advice = advice
+  public enum Cause: Sendable {
+    /// The TCP connection or the TLS handshake with another host has failed.
+    case connectionFailed
+  }
+
+  public init(_ message: String, advice: String = "", cause: Cause? = nil) {
+    (self.message, self.advice, self.cause) = (message, advice, cause)
   }
 
   public var description: String { advice.isEmpty ? message : "\(message); \(advice)" }

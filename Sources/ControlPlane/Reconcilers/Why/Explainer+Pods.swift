@@ -62,13 +62,17 @@ extension Explainer {
     }
     guard unready.isRunning else {
       let reasons = ["FailedMount", "FailedCreatePodSandBox", "Failed"]
-      var message = unready.waitingMessage ?? warning(about: pod, reasons: reasons)
-      if message?.contains(bytes: "is not attached to the node") == true {
-        message = warning(about: pod, reasons: ["FailedAttachVolume"]) ?? message
-      }
-      if message?.contains(bytes: "hostPath type check failed") == true {
-        message = pod.claimKeys.compactMap { view[$0].flatMap(volumeProblem) }.first ?? message
-      }
+      // The node only sees that it cannot mount a volume. The cause is reported by others.
+      let attachment = newestEvent(
+        about: pod, reasons: ["FailedAttachVolume", "SuccessfulAttachVolume"])
+      let volumeCause =
+        attachment?.type == "Warning"
+        ? attachment.map { clause(of: $0.message) }
+        : pod.claimKeys.compactMap { view[$0].flatMap(volumeProblem) }.first
+      let step = newestEvent(about: pod, reasons: reasons)?.reason ?? "FailedMount"
+      let message =
+        (step == "FailedMount" ? volumeCause : nil) ?? unready.waitingMessage
+        ?? warning(about: pod, reasons: reasons)
       return message.map { Explanation("\(unready.title) cannot be set up", $0) }
         ?? Explanation("\(unready.title) is being created, or its image is being pulled")
     }

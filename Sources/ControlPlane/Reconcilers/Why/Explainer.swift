@@ -133,14 +133,18 @@ public struct Explainer {
 
   /// Returns the message of the newest warning about an object, of one of these reasons if any.
   func warning(about object: StoredObject, reasons: [String] = []) -> String? {
+    newestEvent(about: object, type: "Warning", reasons: reasons).map { clause(of: $0.message) }
+  }
+
+  func newestEvent(about object: StoredObject, type: String? = nil, reasons: [String])
+    -> CoreV1.Event?
+  {
     let events = view.objects(.event, in: object.meta.namespace).filter { stored in
       let event = CoreV1.Event(stored)
-      return event.involvedObject.uid == object.meta.uid && event.type == "Warning"
+      return event.involvedObject.uid == object.meta.uid && event.type == type ?? event.type
         && (reasons.isEmpty || reasons.contains(event.reason))
     }
-    return events.max { $0.modRevision < $1.modRevision }.map {
-      clause(of: CoreV1.Event($0).message)
-    }
+    return events.max { $0.modRevision < $1.modRevision }.map { CoreV1.Event($0) }
   }
 
   // MARK: - Time

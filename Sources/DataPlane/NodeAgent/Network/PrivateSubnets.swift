@@ -2,6 +2,7 @@ import Base
 import Linux
 import Netlink
 import NodeAgentCore
+import Objects
 
 /// Connects a pod to private subnets.
 ///
@@ -23,7 +24,8 @@ struct PrivateSubnets {
       let subnet = request.subnet
       if let address = clusterAddresses.first(where: subnet.contains) {
         throw HostFailure(
-          "the private subnet \(subnet) contains the cluster address \(address); choose another")
+          "\(ContainerControl.privateSubnetConflict) \(subnet) contains the cluster address "
+            + "\(address); choose another")
       }
       let subnetNamespace = try namespace(
         named: "\(Self.filePrefix)\(spec.pod.namespace)_\(subnet.first)_\(subnet.prefixLength)")

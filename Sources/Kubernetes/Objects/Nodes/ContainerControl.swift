@@ -29,6 +29,8 @@ public enum ContainerControl {
   /// A pod annotation with addresses such as `172.20.0.2/24`, separated by spaces. The address of a
   /// subnet itself requests any free address.
   public static let privateAddressesAnnotation = "keelson.dev/private-addresses"
+  /// The start of a pod's waiting message if its private subnet overlaps a cluster address.
+  public static let privateSubnetConflict = "the private subnet"
   /// A pod annotation with the addresses that do not count as free.
   public static let reservedAddressesAnnotation = "keelson.dev/reserved-addresses"
   /// A pod annotation with a name by which other pods of the namespace can join a `Namespace`.

@@ -72,7 +72,7 @@ public struct Container: Hashable, Sendable {
     let reason = explanation(cause)
     let isPermanent =
       permanentReasons.contains(cause["reason"]?.string ?? "")
-      || reason.contains(bytes: "the private subnet")
+      || reason.contains(bytes: ContainerControl.privateSubnetConflict)
     return isPermanent ? .stuck(reason: reason) : .waiting(reason: reason)
   }
 

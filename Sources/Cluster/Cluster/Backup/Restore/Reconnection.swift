@@ -101,7 +101,7 @@ struct Reconnection {
     do {
       return try await client.renew(plan.withOnlyServer(at: address), replacesCAs: true)
         .response
-    } catch let failure as CommandError where failure.message.hasPrefix(bytes: "cannot connect") {
+    } catch let failure as CommandError where failure.cause == .connectionFailed {
       throw CommandError(
         "cannot authenticate with \(address): it belongs to another cluster, or the CAs were "
           + "rotated after its backup (\(failure.message))",

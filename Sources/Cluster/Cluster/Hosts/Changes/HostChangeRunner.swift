@@ -150,10 +150,9 @@ struct HostChangeRunner {
     do {
       response = try await BootstrapClient(directory: directory, loop: loop)
         .change(to: host, token: start.change.token, plan)
-    } catch let error as CommandError {
-      guard error.message.contains(bytes: "cannot connect"), start.change.roles == nil else {
-        throw error
-      }
+    } catch let error as CommandError
+      where error.cause == .connectionFailed && start.change.roles == nil
+    {
       throw CommandError(
         error.message,
         advice: "if the control plane hosts have a firewall, run 'keelson token create' on one of "

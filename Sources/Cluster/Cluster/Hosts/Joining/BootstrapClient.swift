@@ -239,7 +239,8 @@ struct BootstrapClient {
         "cannot connect to the control plane host at \(endpoint): \(error)",
         advice:
           "check that the address is a control plane host and that the port is open; "
-          + "run 'keelson status' on that host"
+          + "run 'keelson status' on that host",
+        cause: .connectionFailed
       )
     }
     let json = try? JSONValue(parsing: response.body)

@@ -139,8 +139,8 @@ struct RuleCheck {
     case .overBudget:
       "'\(error)': no further validation rules will be run due to call cost exceeds limit for "
         + "rule: \(rule.title)"
-    case .failed(let reason) where reason.hasPrefix("no such overload"):
-      "'\(reason)': call arguments did not match a supported operator, function or macro "
+    case .noOverload:
+      "'\(error)': call arguments did not match a supported operator, function or macro "
         + "signature for rule: \(rule.title)"
     case .failed(let reason): "\(reason) evaluating rule: \(rule.title)"
     }
