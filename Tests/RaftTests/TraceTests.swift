@@ -7,15 +7,15 @@ import Testing
 /// output of the nodes.
 ///
 /// ```
-/// > nodes 1 2 3            voters; `learner 4` and `spare 5` add others
-/// > log 2 1 1 3 term 4     gives a node a past: entries of these terms, and its own term
+/// > nodes 1 2 3            sets the voters; `learner 4` and `spare 5` add other nodes
+/// > log 2 1 1 3 term 4     gives node 2 entries of the terms 1, 1 and 3, and the current term 4
 /// > campaign 1 | tick 1 3 | propose 1 text | read 1 7 | restart 1 | compact 1 5
 /// > change 1 2 3 4         proposes these voters at node 1
 /// > transfer 1 2 | disconnect 2 1
-/// > store 1                the oldest store of a node becomes durable
-/// > deliver 2              everything under way to a node arrives
-/// > drop 2                 everything under way to a node is lost
-/// > settle                 stores and messages until nothing moves; shows where each node stands
+/// > store 1                completes the node's oldest disk write
+/// > deliver 2              delivers all pending messages to the node
+/// > drop 2                 drops all pending messages to the node
+/// > settle                 completes all writes and deliveries, and prints each node's state
 /// ```
 ///
 /// `UPDATE_FIXTURES=1` rewrites the files. Review the resulting diff.

@@ -127,7 +127,7 @@ public struct CgroupHierarchy: Hashable, Sendable {
     var mounts: [String: String] = [:]
     for mount in CgroupHierarchy.mounts(in: mountInfo) where mount.type == "cgroup" {
       for option in mount.options where known.contains(option) && !option.hasPrefix("name=") {
-        mounts[option] = mounts[option] ?? mount.folder
+        mounts[option] = mounts[option] ?? mount.directory
       }
     }
     controllerMounts = mounts
@@ -138,12 +138,12 @@ public struct CgroupHierarchy: Hashable, Sendable {
   }
 
   private static func unifiedMount(in mountInfo: String) -> String? {
-    mounts(in: mountInfo).first { $0.type == "cgroup2" }?.folder
+    mounts(in: mountInfo).first { $0.type == "cgroup2" }?.directory
   }
 
   private static func mounts(
     in mountInfo: String
-  ) -> [(type: String, folder: String, options: [String])] {
+  ) -> [(type: String, directory: String, options: [String])] {
     mountInfo.split(byte: "\n").compactMap { line in
       let fields = line.split(byte: " ")
       guard let dash = fields.firstIndex(of: "-"), dash >= 6, fields.count > dash + 3 else {

@@ -14,7 +14,7 @@ struct Fleet {
   private let files: [String: Bytes]
   private var plan: FleetPlan
   /// The host that creates the join tokens.
-  private var registrar: RemoteHost?
+  private var bootstrapHost: RemoteHost?
   private let steps = StepPrinter()
   private(set) var changeCount = 0
   private(set) var failed: [String] = []
@@ -151,7 +151,7 @@ struct Fleet {
       steps.done(host.name, change.description)
       changeCount += 1
     }
-    if registrar == nil, host.entry.host.roles.contains(.controlPlane) { registrar = host }
+    if bootstrapHost == nil, host.entry.host.roles.contains(.controlPlane) { bootstrapHost = host }
   }
 
   private func apply(_ change: FleetPlan.Change, on host: RemoteHost) throws {
@@ -167,14 +167,14 @@ struct Fleet {
           + inventory.clusterFlags.map(\.shellWord).joined(separator: " ")
       )
     case .join:
-      guard let registrar else {
+      guard let bootstrapHost else {
         throw CommandError(
           "cannot join this host to the cluster: no healthy control plane host is available")
       }
       // The host may have lost its disk. Older programs lack --replace, and ignore its variable.
-      let line = try registrar.run(
+      let line = try bootstrapHost.run(
         "KEELSON_REPLACE=\(target.name) keelson token create --ttl 2m --roles \(target.roles)")
-      try host.join(registrar.entry.host.address, tokenIn: line)
+      try host.join(bootstrapHost.entry.host.address, tokenIn: line)
     case .start: try host.run("keelson up")
     case .enableService: try host.enableService()
     case .upgrade: try host.run("keelson upgrade apply")

@@ -83,12 +83,7 @@ public struct GRPCRequest: Equatable, Sendable {
     return "99999999H"
   }
 
-  /// Returns the request headers for a client's call.
-  ///
-  /// - Parameters:
-  ///   - path: `/package.Service/Method`.
-  ///   - authority: host and port as dialled.
-  ///   - scheme: `http` or `https`.
+  /// Returns the request headers for a client's call. `path` is `/package.Service/Method`.
   public static func headers(path: Bytes, authority: Bytes, scheme: Bytes) -> HeaderFields {
     [
       FieldName.method: FieldName.post, FieldName.scheme: scheme, FieldName.path: path,
