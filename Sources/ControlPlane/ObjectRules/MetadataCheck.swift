@@ -11,9 +11,9 @@ public enum MetadataCheck {
         validator.report(.invalid, field, value: member.value.text(), "must be a string")
       }
       if field == "labels" {
-        validator.labels(field, of: metadata)
+        validator.labels(field, StringMap(value: metadata[field]))
       } else {
-        validator.annotations(of: metadata)
+        validator.annotations(StringMap(value: metadata[field]))
       }
     }
     return validator.errors

@@ -7,47 +7,48 @@ extension Validator {
   // MARK: - IPAddress
 
   mutating func parentReference(_ object: JSONObject) {
-    let parent = object["spec"]?["parentRef"]?.object
-    if parent == nil { return required("spec.parentRef") }
-    for field in ["resource", "name"] where (parent?[field]?.string ?? "").isEmpty {
-      required("spec.parentRef.\(field)")
+    guard let parent = NetworkingV1.IPAddress(object).spec.parentRef else {
+      return required("spec.parentRef")
     }
+    if parent.resource.isEmpty { required("spec.parentRef.resource") }
+    if parent.name.isEmpty { required("spec.parentRef.name") }
   }
 
   mutating func parentReferenceUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    let parent = object["spec"]?["parentRef"]
-    guard parent != old["spec"]?["parentRef"] else { return }
+    let parent = NetworkingV1.IPAddress(object).spec.parentRef
+    guard parent != NetworkingV1.IPAddress(old).spec.parentRef else { return }
     report(
-      .invalid, "spec.parentRef", value: GoText.structure("networking.ParentReference", parent),
+      .invalid, "spec.parentRef",
+      value: GoText.structure("networking.ParentReference", parent?.value),
       "field is immutable")
   }
 
   // MARK: - ServiceCIDR
 
   mutating func serviceNetworks(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
-    let networks = spec["cidrs"]?.array ?? []
+    let spec = NetworkingV1.ServiceCIDR(object).spec
+    let networks = spec.cidrs
     within("spec") { validator in
       if networks.isEmpty { validator.required("cidrs", "at least one CIDR required") }
       guard networks.count <= 2 else {
         return validator.report(
           .invalid, "cidrs",
-          value: GoText.structure("networking.ServiceCIDRSpec", .object(spec)),
+          value: GoText.structure("networking.ServiceCIDRSpec", spec.value),
           "may only hold up to 2 values")
       }
-      validator.eachString("cidrs", of: spec) {
+      validator.each("cidrs", spec.cidrs) {
         $0.invalid(nil, $1, AddressSyntax.networkErrors($1))
       }
       validator.oneOfEachFamily(
-        "cidrs", of: spec, "may specify no more than one IP for",
+        "cidrs", networks, "may specify no more than one IP for",
         ", i.e 192.168.0.0/24 and 2001:db8::/64")
     }
   }
 
   /// An update may only add a second CIDR, of the other IP family.
   mutating func serviceNetworksUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    let networks = (object["spec"]?["cidrs"]?.array ?? []).compactMap(\.string)
-    let before = (old["spec"]?["cidrs"]?.array ?? []).compactMap(\.string)
+    let networks = NetworkingV1.ServiceCIDR(object).spec.cidrs
+    let before = NetworkingV1.ServiceCIDR(old).spec.cidrs
     guard networks.count == before.count || before.count == 1 && networks.count == 2 else {
       return report(
         .invalid, "spec.cidrs", value: GoText.list(networks), "field is immutable")
@@ -59,9 +60,8 @@ extension Validator {
 
   /// Requires at most one CIDR of each IP family. Invalid CIDRs are reported elsewhere.
   mutating func oneOfEachFamily(
-    _ field: String, of parent: JSONObject, _ detail: String, _ example: String = ""
+    _ field: String, _ texts: [String], _ detail: String, _ example: String = ""
   ) {
-    let texts = (parent[field]?.array ?? []).compactMap(\.string)
     let networks = texts.compactMap(NetworkLiteral.init)
     guard texts.count > 1, networks.count == texts.count,
       texts.count > 2 || networks[0].base.isIPv4 == networks[1].base.isIPv4
@@ -73,15 +73,15 @@ extension Validator {
 
   /// ValidateLoadBalancerStatus and ValidateIngressLoadBalancerStatus.
   mutating func loadBalancerStatus(_ status: JSONObject) {
-    ifObject("loadBalancer", of: status) { validator, balancer in
-      validator.each("ingress", of: balancer) { validator, ingress, _ in
-        if let address = ingress["ip"]?.string, !address.isEmpty,
-          !AddressSyntax.isAddress(address)
-        {
-          validator.invalidAddress(address, "ip")
+    within("loadBalancer") { validator in
+      validator.each("ingress", CoreV1.ServiceStatus(status).loadBalancer.ingress) {
+        validator, ingress in
+        if !ingress.ip.isEmpty, !AddressSyntax.isAddress(ingress.ip) {
+          validator.invalidAddress(ingress.ip, "ip")
         }
-        guard let host = ingress["hostname"]?.string, !host.isEmpty else { return }
-        validator.subdomain("hostname", of: ingress)
+        let host = ingress.hostname
+        guard !host.isEmpty else { return }
+        validator.subdomain("hostname", host)
         if AddressSyntax.isAddress(host) {
           validator.invalid("hostname", host, "must be a DNS name, not an IP address")
         }
@@ -91,12 +91,15 @@ extension Validator {
 
   /// Validates the addresses of a pod and its host (ValidatePodStatusUpdate). Existing addresses
   /// remain valid.
-  mutating func podStatus(_ status: JSONObject) {
-    for (list, field) in [("podIPs", "podIP"), ("hostIPs", "hostIP")] {
-      let listed = (status[list]?.array ?? []).map { $0["ip"]?.string ?? "" }
+  mutating func podStatus(_ json: JSONObject) {
+    let (status, before) = (CoreV1.PodStatus(json), CoreV1.Pod(old ?? JSONObject()).status)
+    for (list, listed, legacy, known) in [
+      ("podIPs", status.podIPs.map(\.ip), status.podIP, before.podIPs.map(\.ip)),
+      ("hostIPs", status.hostIPs.map(\.ip), status.hostIP, before.hostIPs.map(\.ip)),
+    ] {
       // Without the list, the legacy field is its only element.
-      let addresses = listed.isEmpty ? [status[field]?.string ?? ""].filter { !$0.isEmpty } : listed
-      let known = Set((old?["status"]?[list]?.array ?? []).compactMap { $0["ip"]?.string })
+      let addresses = listed.isEmpty && !legacy.isEmpty ? [legacy] : listed
+      let known = Set(known)
       for (position, address) in addresses.enumerated()
       where !known.contains(address) && !AddressSyntax.isAddress(address) {
         invalidAddress(address, "\(list)[\(position)]")

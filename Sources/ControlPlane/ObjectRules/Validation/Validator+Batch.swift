@@ -5,102 +5,97 @@ import Objects
 /// Validates batch/v1 (pkg/apis/batch/validation).
 extension Validator {
   mutating func job(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
-    generatedSelector(of: object, spec)
+    let spec = BatchV1.Job(object).spec
+    generatedSelector(of: spec, uid: BatchV1.Job(object).metadata.uid)
     within("spec") { $0.jobSpec(spec) }
   }
 
   /// The pods of an Indexed Job have its name and their index as their hostname, which must be a
   /// DNS label.
   mutating func newJob(_ object: JSONObject) {
-    guard let spec = object["spec"], spec["completionMode"] == "Indexed",
-      let completions = spec["completions"]?.int64, completions > 0
+    let job = BatchV1.Job(object)
+    guard job.spec.completionMode == "Indexed", let completions = job.spec.completions,
+      completions > 0
     else { return }
-    let name = object["metadata"]?["name"]?.string ?? ""
+    let name = job.metadata.name
     let last = "\(name)-\(completions - 1)"
     if !NameSyntax.validateLabel(last).isEmpty {
       invalid("metadata.name", name, "will not able to create pod with invalid DNS label \(last)")
     }
   }
 
-  private mutating func jobSpec(_ spec: JSONObject) {
+  private mutating func jobSpec(_ spec: BatchV1.JobSpec) {
     jobTemplateSpec(spec)
-    if let selector = spec["selector"]?.object {
+    if let selector = spec.selector {
       within("selector") { $0.labelSelector(selector) }
     } else {
       required("selector")
     }
-    guard let selector = try? LabelSelector(json: spec["selector"]) else { return }
-    let meta = spec["template"]?["metadata"]?.object ?? JSONObject()
-    within("template") { $0.templateLabels(meta, selectedBy: selector) }
+    templateMatches(spec.template, spec.selector)
   }
 
   /// Unless `manualSelector` is set, the selector must be the one generated from the Job's UID.
-  private mutating func generatedSelector(of object: JSONObject, _ spec: JSONObject) {
-    guard spec["manualSelector"]?.bool != true, let selector = spec["selector"]?.object else {
-      return
-    }
-    let uid = object["metadata"]?["uid"]?.string ?? ""
-    let labels = selector["matchLabels"]?.object?.members ?? []
+  private mutating func generatedSelector(of spec: BatchV1.JobSpec, uid: String) {
+    guard spec.manualSelector != true, let selector = spec.selector else { return }
+    let labels = selector.matchLabels.json.members
     let isGenerated =
       labels.count == 1 && JobLabels.uids.contains(labels[0].name)
-      && labels[0].value.string == uid && (selector["matchExpressions"]?.array ?? []).isEmpty
+      && labels[0].value.string == uid && selector.matchExpressions.isEmpty
     if !isGenerated {
       report(
         .invalid, "spec.selector",
-        value: GoText.structure("v1.LabelSelector", .object(selector)),
+        value: GoText.structure("v1.LabelSelector", selector.value),
         "`selector` not auto-generated")
     }
   }
 
   /// Validates the spec of a Job or of a CronJob's job template (validateJobSpec).
-  private mutating func jobTemplateSpec(_ spec: JSONObject) {
+  private mutating func jobTemplateSpec(_ spec: BatchV1.JobSpec) {
     for field in [
       "parallelism", "completions", "activeDeadlineSeconds", "backoffLimit",
       "ttlSecondsAfterFinished", "backoffLimitPerIndex", "maxFailedIndexes",
     ] {
-      nonnegative(field, of: spec)
+      nonnegative(field, of: spec.json)
     }
-    if spec["maxFailedIndexes"]?.int64 != nil, spec["backoffLimitPerIndex"]?.int64 == nil {
+    if spec.maxFailedIndexes != nil, spec.backoffLimitPerIndex == nil {
       required("backoffLimitPerIndex", "when maxFailedIndexes is specified")
     }
     managedBy(of: spec)
     completionMode(of: spec)
     jobPolicies(of: spec)
-    let template = spec["template"]?.object ?? JSONObject()
     within("template") { validator in
-      validator.podTemplate(template)
-      validator.within("spec") { $0.jobRestartPolicy(template, spec) }
+      validator.podTemplate(spec.template)
+      validator.within("spec") { $0.jobRestartPolicy(of: spec) }
     }
   }
 
-  private mutating func jobRestartPolicy(_ template: JSONObject, _ spec: JSONObject) {
+  private mutating func jobRestartPolicy(of spec: BatchV1.JobSpec) {
     let policies = ["OnFailure", "Never"]
-    let policy = template["spec"]?["restartPolicy"]?.string ?? ""
+    let policy = spec.template.spec.restartPolicy
     if policy.isEmpty || policy == "Always" {
       required("restartPolicy", "valid values: \"OnFailure\", \"Never\"")
     } else if !policies.contains(policy) {
       unsupported("restartPolicy", policy, policies)
-    } else if spec["podFailurePolicy"]?.object != nil, policy != "Never" {
+    } else if spec.podFailurePolicy != nil, policy != "Never" {
       invalid(
         "restartPolicy", policy, "only \"Never\" is supported when podFailurePolicy is specified")
     }
   }
 
   mutating func jobUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
-    let before = old["spec"]?.object ?? JSONObject()
+    let spec = BatchV1.Job(object).spec
+    let before = BatchV1.Job(old).spec
     within("spec") { validator in
       // Kubernetes validates the entire spec again, so errors are reported twice.
       if spec != before { validator.jobSpec(spec) }
       validator.completionsUpdate(spec, replacing: before)
-      if spec["selector"] != before["selector"] {
+      if spec.selector != before.selector {
         validator.report(
-          .invalid, "selector", value: GoText.structure("v1.LabelSelector", spec["selector"]),
+          .invalid, "selector", value: GoText.structure("v1.LabelSelector", spec.selector?.value),
           "field is immutable")
       }
-      validator.jobTemplateUpdate(object, old)
-      if let mode = spec["completionMode"]?.string, mode != before["completionMode"]?.string {
+      validator.jobTemplateUpdate(spec.template, replacing: BatchV1.Job(old))
+      if let mode = spec.completionMode, mode != before.completionMode {
         validator.invalid("completionMode", mode, "field is immutable")
       }
       validator.jobPoliciesUpdate(spec, replacing: before)
@@ -108,47 +103,49 @@ extension Validator {
   }
 
   /// An Indexed Job can be resized if `completions` and `parallelism` change together.
-  private mutating func completionsUpdate(_ spec: JSONObject, replacing before: JSONObject) {
-    let completions = spec["completions"]
-    guard completions != before["completions"] else { return }
-    if spec["completionMode"] != "Indexed" {
-      report(.invalid, "completions", value: completions?.text() ?? "null", "field is immutable")
-    } else if let number = completions?.int64, completions != spec["parallelism"] {
+  private mutating func completionsUpdate(
+    _ spec: BatchV1.JobSpec, replacing before: BatchV1.JobSpec
+  ) {
+    let completions = spec.completions
+    guard completions != before.completions else { return }
+    if spec.completionMode != "Indexed" {
+      report(
+        .invalid, "completions", value: completions?.description ?? "null", "field is immutable")
+    } else if let number = completions, completions != spec.parallelism {
       invalid("completions", number, "can only be modified in tandem with spec.parallelism")
     }
   }
 
   /// The template is immutable, except for the scheduling fields and resources of a suspended Job
   /// that is not running.
-  private mutating func jobTemplateUpdate(_ object: JSONObject, _ old: JSONObject) {
-    var template = object["spec"]?["template"]?.object ?? JSONObject()
-    let before = old["spec"]?["template"]?.object ?? JSONObject()
-    let status = BatchV1.Job(old).status
+  private mutating func jobTemplateUpdate(
+    _ updated: CoreV1.PodTemplateSpec, replacing old: BatchV1.Job
+  ) {
+    var template = updated
+    let (before, status) = (old.spec.template, old.status)
     let isStopped =
       status.startTime == nil || status.conditions.isTrue("Suspended") && status.active == 0
-    if old["spec"]?["suspend"]?.bool == true, isStopped {
-      for list in ["containers", "initContainers"] {
-        guard let new = template["spec"]?[list]?.array, let former = before["spec"]?[list]?.array,
-          new.count == former.count
-        else { continue }
+    if old.spec.suspend == true, isStopped {
+      for ((list, new), (_, former)) in zip(updated.spec.containerLists, before.spec.containerLists)
+      where !new.isEmpty && new.count == former.count {
         let containers = zip(new, former).map { new, former in
-          var container = CoreV1.Container(value: new)
-          container.resources = CoreV1.Container(value: former).resources
+          var container = new
+          container.resources = former.resources
           return container.value
         }
-        template.edit("spec") { $0[list] = .array(containers) }
+        template.spec.json[list] = .array(containers)
       }
       for field in ["labels", "annotations"] {
-        template.edit("metadata") { $0[field] = before["metadata"]?[field] }
+        template.metadata.json[field] = before.metadata.json[field]
       }
       for field in ["nodeSelector", "tolerations", "affinity", "schedulingGates"] {
-        template.edit("spec") { $0[field] = before["spec"]?[field] }
+        template.spec.json[field] = before.spec.json[field]
       }
     }
     guard template != before else { return }
     report(
       .invalid, "template",
-      value: GoText.structure("core.PodTemplateSpec", object["spec"]?["template"]),
+      value: GoText.structure("core.PodTemplateSpec", updated.value),
       "field is immutable")
   }
 
@@ -157,9 +154,9 @@ extension Validator {
     for field in ["active", "succeeded", "failed", "ready", "terminating"] {
       nonnegative(field, of: status)
     }
+    let conditions = BatchV1.JobStatus(status).conditions
     func hasCondition(_ type: String) -> Bool {
-      (status["conditions"]?.array ?? [])
-        .contains { $0["type"]?.string == type && $0["status"] == "True" }
+      conditions.contains { $0.type == type && $0.status == "True" }
     }
     let isComplete = hasCondition("Complete")
     if isComplete, status["completionTime"]?.string == nil {
@@ -187,46 +184,43 @@ extension Validator {
   // MARK: - CronJob
 
   mutating func cronJob(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
+    let spec = BatchV1.CronJob(object).spec
     within("spec") { validator in
       validator.schedule(of: spec)
-      validator.nonnegative("startingDeadlineSeconds", of: spec)
+      validator.nonnegative("startingDeadlineSeconds", spec.startingDeadlineSeconds)
       validator.timeZone(of: spec)
-      validator.requiredOneOf(["Allow", "Forbid", "Replace"], "concurrencyPolicy", of: spec)
-      validator.within("jobTemplate") { validator in
-        validator.within("spec") {
-          $0.scheduledJobSpec(spec["jobTemplate"]?["spec"]?.object ?? JSONObject())
-        }
-      }
-      validator.nonnegative("successfulJobsHistoryLimit", of: spec)
-      validator.nonnegative("failedJobsHistoryLimit", of: spec)
+      validator.requiredOneOf(
+        ["Allow", "Forbid", "Replace"], "concurrencyPolicy", spec.concurrencyPolicy)
+      validator.within("jobTemplate.spec") { $0.scheduledJobSpec(spec.jobTemplate.spec) }
+      validator.nonnegative("successfulJobsHistoryLimit", spec.successfulJobsHistoryLimit)
+      validator.nonnegative("failedJobsHistoryLimit", spec.failedJobsHistoryLimit)
     }
   }
 
   /// Validates a CronJob's job template, which must not set a selector (ValidateJobTemplateSpec).
-  private mutating func scheduledJobSpec(_ spec: JSONObject) {
+  private mutating func scheduledJobSpec(_ spec: BatchV1.JobSpec) {
     jobTemplateSpec(spec)
-    if let selector = spec["selector"]?.object {
+    if let selector = spec.selector {
       report(
-        .invalid, "selector", value: GoText.structure("v1.LabelSelector", .object(selector)),
+        .invalid, "selector", value: GoText.structure("v1.LabelSelector", selector.value),
         "`selector` will be auto-generated")
     }
-    if spec["manualSelector"]?.bool == true {
+    if spec.manualSelector == true {
       report(.unsupported, "manualSelector", value: "true", Self.supported(["nil", "false"]))
     }
   }
 
   /// Limits the name, because a timestamp is appended to it for each Job.
   mutating func newCronJob(_ object: JSONObject) {
-    let name = object["metadata"]?["name"]?.string ?? ""
+    let name = BatchV1.CronJob(object).metadata.name
     if name.utf8.count > 52 { invalid("metadata.name", name, NameSyntax.tooLong(52)) }
   }
 
-  private mutating func schedule(of spec: JSONObject) {
-    let schedule = spec["schedule"]?.string ?? ""
+  private mutating func schedule(of spec: BatchV1.CronJobSpec) {
+    let schedule = spec.schedule
     guard !schedule.isEmpty else { return required("schedule") }
     do { _ = try CronSchedule(schedule) } catch { invalid("schedule", schedule, error.text) }
-    if schedule.contains("TZ"), old?["spec"]?["schedule"]?.string?.contains("TZ") != true {
+    if schedule.contains("TZ"), !BatchV1.CronJob(old ?? JSONObject()).spec.schedule.contains("TZ") {
       invalid(
         "schedule", schedule, "cannot use TZ or CRON_TZ in schedule, use timeZone field instead")
     }
@@ -234,8 +228,8 @@ extension Validator {
 
   /// Validates only a changed time zone, because a once-valid zone may have been removed from the
   /// database.
-  private mutating func timeZone(of spec: JSONObject) {
-    guard let zone = spec["timeZone"]?.string, spec["timeZone"] != old?["spec"]?["timeZone"]
+  private mutating func timeZone(of spec: BatchV1.CronJobSpec) {
+    guard let zone = spec.timeZone, zone != BatchV1.CronJob(old ?? JSONObject()).spec.timeZone
     else { return }
     if zone.isEmpty {
       return invalid("timeZone", zone, "timeZone must be nil or non-empty string")

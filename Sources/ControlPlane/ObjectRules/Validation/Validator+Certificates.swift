@@ -13,9 +13,9 @@ extension Validator {
   ]
 
   mutating func signingRequest(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
+    let spec = CertificatesV1.CertificateSigningRequest(object).spec
     within("spec") { validator in
-      let request = Base64.decode(spec["request"]?.string ?? "") ?? Bytes()
+      let request = Base64.decode(spec.request) ?? Bytes()
       if !request.text.contains("-----BEGIN CERTIFICATE REQUEST-----") {
         let bytes = (0..<request.count).map { index in
           let byte = request[index]
@@ -25,14 +25,14 @@ extension Validator {
           .invalid, "request", value: "[]byte{\(bytes.joined(separator: ", "))}",
           "PEM block type must be CERTIFICATE REQUEST")
       }
-      if (spec["usages"]?.array ?? []).isEmpty { validator.required("usages") }
+      if spec.usages.isEmpty { validator.required("usages") }
       var seen: Set<String> = []
-      validator.eachString("usages", of: spec) { validator, usage in
+      validator.each("usages", spec.usages) { validator, usage in
         if !Self.usages.contains(usage) { validator.unsupported(nil, usage, Self.usages) }
         if !seen.insert(usage).inserted { validator.duplicate(nil, usage) }
       }
-      validator.signer(spec["signerName"]?.string ?? "")
-      if let seconds = spec["expirationSeconds"]?.int64, seconds < 600 {
+      validator.signer(spec.signerName)
+      if let seconds = spec.expirationSeconds, seconds < 600 {
         validator.invalid(
           "expirationSeconds", seconds,
           "may not specify a duration less than 600 seconds (10 minutes)")
@@ -63,14 +63,15 @@ extension Validator {
   }
 
   /// Validates the status. A decision or a certificate cannot be removed once it is set.
-  mutating func signingStatus(_ status: JSONObject) {
+  mutating func signingStatus(_ json: JSONObject) {
+    let status = CertificatesV1.CertificateSigningRequestStatus(json)
     var seen: Set<String> = []
-    each("conditions", of: status) { validator, condition, _ in
-      let type = condition["type"]?.string ?? ""
+    each("conditions", status.conditions) { validator, condition in
+      let type = condition.type
       if type.isEmpty { validator.required("type") }
       let isDecision = SigningRequest.Decision(rawValue: type) != nil
       validator.requiredOneOf(
-        isDecision ? ["True"] : ["False", "True", "Unknown"], "status", of: condition)
+        isDecision ? ["True"] : ["False", "True", "Unknown"], "status", condition.status)
       if let opposite = ["Approved": "Denied", "Denied": "Approved"][type], seen.contains(opposite)
       {
         validator.invalid("type", type, "Approved and Denied conditions are mutually exclusive")
@@ -82,7 +83,7 @@ extension Validator {
     where former[decision] != nil && !seen.contains(decision.rawValue) {
       forbidden("conditions", "updates may not remove a condition of type \"\(decision.rawValue)\"")
     }
-    if !former.certificate.isEmpty, status["certificate"]?.string != former.certificate {
+    if !former.certificate.isEmpty, status.certificate != former.certificate {
       forbidden("certificate", "updates may not modify existing certificate content")
     }
   }

@@ -6,7 +6,7 @@ import Objects
 extension Validator {
   mutating func clusterAddresses(_ spec: ServiceSpecFields) {
     guard spec.type != "ExternalName" else { return }
-    let address = spec.json["clusterIP"]?.string ?? ""
+    let address = spec.fields.clusterIP
     let value = GoText.list(spec.addresses)
     if address.isEmpty {
       if !spec.addresses.isEmpty {
@@ -21,7 +21,8 @@ extension Validator {
     }
     families(spec)
     oneOf(
-      ["PreferDualStack", "RequireDualStack", "SingleStack"], "ipFamilyPolicy", of: spec.json)
+      ["PreferDualStack", "RequireDualStack", "SingleStack"], "ipFamilyPolicy",
+      spec.fields.ipFamilyPolicy)
     guard addressSyntax(spec, value) else { return }
     let parsed = spec.addresses.compactMap(AddressLiteral.init)
     if spec.addresses.count == 2, parsed.count == 2, parsed[0].isIPv4 == parsed[1].isIPv4 {
@@ -40,7 +41,7 @@ extension Validator {
 
   private mutating func families(_ spec: ServiceSpecFields) {
     var seen: Set<String> = []
-    eachString("ipFamilies", of: spec.json) { validator, family in
+    each("ipFamilies", spec.families) { validator, family in
       if family != "IPv4", family != "IPv6" {
         validator.unsupported(nil, family, ["IPv4", "IPv6"])
       }
@@ -77,11 +78,13 @@ public struct ServiceSpecFields {
 
   public init(_ json: JSONObject) { self.json = json }
 
-  public var type: String { json["type"]?.string ?? "" }
+  var fields: CoreV1.ServiceSpec { CoreV1.ServiceSpec(json) }
+
+  public var type: String { fields.type }
   public var ports: [JSONValue] { json["ports"]?.array ?? [] }
   /// `clusterIPs`
-  public var addresses: [String] { (json["clusterIPs"]?.array ?? []).compactMap(\.string) }
-  public var families: [String] { (json["ipFamilies"]?.array ?? []).compactMap(\.string) }
+  public var addresses: [String] { fields.clusterIPs }
+  public var families: [String] { fields.ipFamilies }
 
   /// Whether the Service has no cluster IP and resolves directly to its pods.
   public var isHeadless: Bool { addresses == ["None"] }
@@ -89,14 +92,14 @@ public struct ServiceSpecFields {
   public var needsAddress: Bool { type != "ExternalName" }
   public var needsNodePorts: Bool {
     type == "NodePort"
-      || type == "LoadBalancer" && json["allocateLoadBalancerNodePorts"]?.bool != false
+      || type == "LoadBalancer" && fields.allocateLoadBalancerNodePorts != false
   }
   public var needsHealthPort: Bool {
-    type == "LoadBalancer" && json["externalTrafficPolicy"] == "Local"
+    type == "LoadBalancer" && fields.externalTrafficPolicy == "Local"
   }
   var isExternallyAccessible: Bool {
     type == "NodePort" || type == "LoadBalancer"
-      || type == "ClusterIP" && !(json["externalIPs"]?.array ?? []).isEmpty
+      || type == "ClusterIP" && !fields.externalIPs.isEmpty
   }
 }
 

@@ -8,8 +8,8 @@ extension Validator {
   private static let immutableMessage = "field is immutable when `immutable` is set"
 
   mutating func configMap(_ object: JSONObject) {
-    let data = object["data"]?.object?.members ?? []
-    let binary = object["binaryData"]?.object ?? JSONObject()
+    let data = CoreV1.ConfigMap(object).data.json.members
+    let binary = CoreV1.ConfigMap(object).binaryData
     var bytes = configKeys("data", of: object)
     for member in data where binary[member.name] != nil {
       within("data") { validator in
@@ -60,10 +60,10 @@ extension Validator {
   // MARK: - Secrets
 
   mutating func secret(_ object: JSONObject) {
-    let data = object["data"]?.object ?? JSONObject()
+    let data = CoreV1.Secret(object).data
     var bytes = 0
     within("data") { validator in
-      for member in data.members {
+      for member in data.json.members {
         validator.within(key: member.name) {
           $0.invalid(nil, member.name, NameSyntax.validateConfigKey(member.name))
         }
@@ -73,7 +73,7 @@ extension Validator {
     if bytes > Self.bytesMax {
       report(.tooLong, "data", "may not be more than \(Self.bytesMax) bytes")
     }
-    secretOfType(object, data)
+    secretOfType(CoreV1.Secret(object), data)
   }
 
   private static func decodedBytes(_ value: JSONValue) -> Int {
@@ -81,11 +81,11 @@ extension Validator {
     return text.count / 4 * 3 - text.suffix(2).count { $0 == UInt8(ascii: "=") }
   }
 
-  private mutating func secretOfType(_ object: JSONObject, _ data: JSONObject) {
-    switch object["type"]?.string ?? "" {
+  private mutating func secretOfType(_ secret: CoreV1.Secret, _ data: StringMap) {
+    switch secret.type {
     case "kubernetes.io/service-account-token":
       let key = "kubernetes.io/service-account.name"
-      if (object["metadata"]?["annotations"]?[key]?.string ?? "").isEmpty {
+      if (secret.metadata.annotations[key] ?? "").isEmpty {
         required("metadata.annotations[\(key)]")
       }
     case "kubernetes.io/dockercfg": dockerConfiguration(".dockercfg", of: data)
@@ -95,15 +95,15 @@ extension Validator {
         for key in ["username", "password"] { required("data[\(key)]") }
       }
     case "kubernetes.io/ssh-auth":
-      if (data["ssh-privatekey"]?.string ?? "").isEmpty { required("data[ssh-privatekey]") }
+      if (data["ssh-privatekey"] ?? "").isEmpty { required("data[ssh-privatekey]") }
     case "kubernetes.io/tls":
       for key in ["tls.crt", "tls.key"] where data[key] == nil { required("data[\(key)]") }
     default: break
     }
   }
 
-  private mutating func dockerConfiguration(_ key: String, of data: JSONObject) {
-    guard let text = data[key]?.string else { return required("data[\(key)]") }
+  private mutating func dockerConfiguration(_ key: String, of data: StringMap) {
+    guard let text = data[key] else { return required("data[\(key)]") }
     do {
       _ = try JSONValue(parsing: Base64.decode(text) ?? Bytes())
     } catch {

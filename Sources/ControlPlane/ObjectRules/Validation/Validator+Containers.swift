@@ -4,13 +4,13 @@ import Objects
 
 /// Validates core/v1 Container.
 extension Validator {
-  mutating func containers(of spec: JSONObject, volumes: PodVolumeNames) {
-    if (spec["containers"]?.array ?? []).isEmpty { required("containers") }
+  mutating func containers(of spec: CoreV1.PodSpec, volumes: PodVolumeNames) {
+    if spec.containers.isEmpty { required("containers") }
     var names: Set<String> = []
     var hostPorts: Set<String> = []
-    each("containers", of: spec) { validator, container, _ in
+    each("containers", spec.containers) { validator, container in
       validator.container(container, volumes: volumes)
-      let name = container["name"]?.string ?? ""
+      let name = container.name
       if !names.insert(name).inserted { validator.duplicate("name", name) }
       validator.lifecycle(of: container)
       validator.probes(of: container)
@@ -21,41 +21,36 @@ extension Validator {
   }
 
   private mutating func initContainers(
-    of spec: JSONObject, volumes: PodVolumeNames, names: inout Set<String>
+    of spec: CoreV1.PodSpec, volumes: PodVolumeNames, names: inout Set<String>
   ) {
-    guard spec["initContainers"] != nil else { return }
-    var seen = names
-    each("initContainers", of: spec) { validator, container, _ in
+    each("initContainers", spec.initContainers) { validator, container in
       validator.container(container, volumes: volumes)
-      let name = container["name"]?.string ?? ""
-      if !name.isEmpty, !seen.insert(name).inserted { validator.duplicate("name", name) }
-      let policy = container["restartPolicy"]?.string
-      validator.restartRules(of: container, isSidecar: policy == "Always")
-      if policy == "Always" {
+      let name = container.name
+      if !name.isEmpty, !names.insert(name).inserted { validator.duplicate("name", name) }
+      validator.restartRules(of: container, isSidecar: container.restartPolicy == "Always")
+      if container.restartPolicy == "Always" {
         validator.lifecycle(of: container)
         validator.probes(of: container)
         return
       }
       for field in ["lifecycle", "livenessProbe", "readinessProbe", "startupProbe"]
-      where container[field]?.object != nil {
+      where container.json[field]?.object != nil {
         validator.forbidden(
           field, "may not be set for init containers without restartPolicy=Always")
       }
     }
-    names = seen
   }
 
-  private mutating func restartRules(of container: JSONObject, isSidecar: Bool) {
-    oneOf(["Always", "Never", "OnFailure"], "restartPolicy", of: container)
-    guard container["restartPolicyRules"] != nil else { return }
-    if container["restartPolicy"] == nil {
+  private mutating func restartRules(of container: CoreV1.Container, isSidecar: Bool) {
+    oneOf(["Always", "Never", "OnFailure"], "restartPolicy", container.restartPolicy)
+    guard !container.restartPolicyRules.isEmpty else { return }
+    if container.restartPolicy == nil {
       required("restartPolicy", "must be specified together with restartPolicyRules")
     }
-    if container["restartPolicyRules"]?.array?.count ?? 0 > 20 {
+    if container.restartPolicyRules.count > 20 {
       report(.tooLong, "restartPolicyRules", "may not have more than 20 rules")
     }
-    each("restartPolicyRules", of: container) { validator, json, _ in
-      let rule = CoreV1.ContainerRestartRule(json)
+    each("restartPolicyRules", container.restartPolicyRules) { validator, rule in
       let actions = (isSidecar ? [] : ["Restart"]) + ["RestartAllContainers"]
       if !actions.contains(rule.action) { validator.unsupported("action", rule.action, actions) }
       guard let codes = rule.exitCodes else { return validator.required("exitCodes") }
@@ -68,40 +63,38 @@ extension Validator {
     }
   }
 
-  mutating func container(_ container: JSONObject, volumes: PodVolumeNames) {
-    let name = container["name"]?.string ?? ""
-    requiredLabel(name)
-    if (container["image"]?.string ?? "").isEmpty { required("image") }
-    oneOf(["File", "FallbackToLogsOnError"], "terminationMessagePolicy", of: container)
+  mutating func container(_ container: CoreV1.Container, volumes: PodVolumeNames) {
+    requiredName("name", container.name, NameSyntax.validateLabel)
+    if container.image.isEmpty { required("image") }
+    oneOf(["File", "FallbackToLogsOnError"], "terminationMessagePolicy", of: container.json)
     ports(of: container)
     environment(of: container, volumes: volumes)
     mounts(of: container, volumes: volumes)
     devices(of: container, volumes: volumes)
-    requiredOneOf(["Always", "IfNotPresent", "Never"], "imagePullPolicy", of: container)
-    ifObject("resources", of: container) { $0.resources($1) }
+    requiredOneOf(
+      ["Always", "IfNotPresent", "Never"], "imagePullPolicy", container.imagePullPolicy)
+    within("resources") { $0.resources(container.resources) }
     resizePolicy(of: container)
     securityContext(of: container)
   }
 
-  private mutating func ports(of container: JSONObject) {
-    guard container["ports"] != nil else { return }
+  private mutating func ports(of container: CoreV1.Container) {
     var names: Set<String> = []
-    each("ports", of: container) { validator, port, _ in
-      if let name = port["name"]?.string, !name.isEmpty {
-        let messages = NameSyntax.validatePortName(name)
-        validator.invalid("name", name, messages)
-        if messages.isEmpty, !names.insert(name).inserted { validator.duplicate("name", name) }
+    each("ports", container.ports) { validator, port in
+      if !port.name.isEmpty {
+        let messages = NameSyntax.validatePortName(port.name)
+        validator.invalid("name", port.name, messages)
+        if messages.isEmpty, !names.insert(port.name).inserted {
+          validator.duplicate("name", port.name)
+        }
       }
-      let number = port["containerPort"]?.int64 ?? 0
-      if number == 0 {
+      if port.containerPort == 0 {
         validator.required("containerPort")
       } else {
-        validator.portNumber("containerPort", number)
+        validator.portNumber("containerPort", port.containerPort)
       }
-      if let hostPort = port["hostPort"]?.int64, hostPort != 0 {
-        validator.portNumber("hostPort", hostPort)
-      }
-      validator.requiredOneOf(["SCTP", "TCP", "UDP"], "protocol", of: port)
+      if port.hostPort != 0 { validator.portNumber("hostPort", port.hostPort) }
+      validator.requiredOneOf(["SCTP", "TCP", "UDP"], "protocol", port.protocol)
     }
   }
 
@@ -110,12 +103,9 @@ extension Validator {
   }
 
   /// No two containers may use the same host port.
-  private mutating func hostPorts(of container: JSONObject, seen: inout Set<String>) {
-    guard case .array(let ports)? = container["ports"] else { return }
-    for (position, port) in ports.enumerated() {
-      guard let number = port["hostPort"]?.int64, number != 0 else { continue }
-      let text =
-        "\(port["protocol"]?.string ?? "")/\(port["hostIP"]?.string ?? "")/\(number)"
+  private mutating func hostPorts(of container: CoreV1.Container, seen: inout Set<String>) {
+    for (position, port) in container.ports.enumerated() where port.hostPort != 0 {
+      let text = "\(port.protocol)/\(port.hostIP)/\(port.hostPort)"
       if !seen.insert(text).inserted { duplicate("ports[\(position)].hostPort", text) }
     }
   }
@@ -136,59 +126,48 @@ extension Validator {
     "fieldRef", "resourceFieldRef", "configMapKeyRef", "secretKeyRef", "fileKeyRef",
   ]
 
-  private mutating func environment(of container: JSONObject, volumes: PodVolumeNames) {
-    each("env", of: container) { validator, variable, _ in
-      let name = variable["name"]?.string ?? ""
-      if name.isEmpty {
-        validator.required("name")
-      } else {
-        validator.invalid("name", name, NameSyntax.validateEnvironmentName(name))
-      }
+  private mutating func environment(of container: CoreV1.Container, volumes: PodVolumeNames) {
+    each("env", container.env) { validator, variable in
+      validator.requiredName("name", variable.name, NameSyntax.validateEnvironmentName)
       validator.valueFrom(of: variable, volumes: volumes)
     }
-    each("envFrom", of: container) { validator, source, _ in
-      if let prefix = source["prefix"]?.string, !prefix.isEmpty {
-        validator.invalid("prefix", prefix, NameSyntax.validateEnvironmentName(prefix))
+    each("envFrom", container.envFrom) { validator, source in
+      if !source.prefix.isEmpty {
+        validator.invalid(
+          "prefix", source.prefix, NameSyntax.validateEnvironmentName(source.prefix))
       }
-      for field in ["configMapRef", "secretRef"] {
-        validator.ifObject(field, of: source) { $0.referencedName(of: $1) }
-      }
+      validator.subdomain("configMapRef.name", source.configMapRef?.name)
+      validator.subdomain("secretRef.name", source.secretRef?.name)
     }
     // Kubernetes reports the path of the list, not of the element.
-    for source in container["envFrom"]?.array ?? [] {
-      let count = ["configMapRef", "secretRef"].count { source[$0]?.object != nil }
-      if count == 0 {
+    for source in container.envFrom {
+      if source.configMapRef == nil, source.secretRef == nil {
         invalid("envFrom", "", "must specify one of: `configMapRef` or `secretRef`")
-      } else if count > 1 {
+      } else if source.configMapRef != nil, source.secretRef != nil {
         invalid("envFrom", "", "may not have more than one field specified at a time")
       }
     }
   }
 
-  private mutating func valueFrom(of variable: JSONObject, volumes: PodVolumeNames) {
-    guard let source = variable["valueFrom"]?.object else { return }
+  private mutating func valueFrom(of variable: CoreV1.EnvVar, volumes: PodVolumeNames) {
+    guard let source = variable.valueFrom else { return }
     within("valueFrom") { validator in
-      validator.ifObject("fieldRef", of: source) { $0.fieldReference($1) }
-      validator.ifObject("resourceFieldRef", of: source) { $0.resourceReference($1) }
-      for field in ["configMapKeyRef", "secretKeyRef"] {
-        validator.ifObject(field, of: source) { validator, reference in
-          validator.referencedName(of: reference)
-          let key = reference["key"]?.string ?? ""
-          if key.isEmpty {
-            validator.required("key")
-          } else {
-            validator.invalid("key", key, NameSyntax.validateConfigKey(key))
-          }
-        }
+      validator.ifObject("fieldRef", source.fieldRef) { $0.fieldReference($1) }
+      validator.ifObject("resourceFieldRef", source.resourceFieldRef) { $0.resourceReference($1) }
+      validator.ifObject("configMapKeyRef", source.configMapKeyRef) {
+        $0.keyReference(name: $1.name, key: $1.key)
       }
-      validator.ifObject("fileKeyRef", of: source) { $0.fileReference($1, volumes: volumes) }
-      let count = Self.sources.count { source[$0]?.object != nil }
+      validator.ifObject("secretKeyRef", source.secretKeyRef) {
+        $0.keyReference(name: $1.name, key: $1.key)
+      }
+      validator.ifObject("fileKeyRef", source.fileKeyRef) { $0.fileReference($1, volumes: volumes) }
+      let count = Self.sources.count { source.json[$0]?.object != nil }
       if count == 0 {
         validator.invalid(
           nil, "",
           "must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef`, "
             + "`secretKeyRef` or `fileKeyRef`")
-      } else if !(variable["value"]?.string ?? "").isEmpty {
+      } else if !variable.value.isEmpty {
         validator.invalid(nil, "", "may not be specified when `value` is not empty")
       } else if count > 1 {
         validator.invalid(nil, "", "may not have more than one field specified at a time")
@@ -196,9 +175,9 @@ extension Validator {
     }
   }
 
-  private mutating func fileReference(_ json: JSONObject, volumes: PodVolumeNames) {
-    let reference = CoreV1.FileKeySelector(json)
-    requiredTexts(["key", "volumeName", "path"], of: json)
+  private mutating func fileReference(_ reference: CoreV1.FileKeySelector, volumes: PodVolumeNames)
+  {
+    requiredTexts(["key", "volumeName", "path"], of: reference.json)
     noBacksteps("path", reference.path)
     guard !reference.volumeName.isEmpty, !volumes.emptyDirs.contains(reference.volumeName) else {
       return
@@ -209,14 +188,14 @@ extension Validator {
     invalid("volumeName", reference.volumeName, "must be an emptyDir volume")
   }
 
-  private mutating func referencedName(of reference: JSONObject) {
-    let name = reference["name"]?.string ?? ""
-    invalid("name", name, NameSyntax.validateSubdomain(name))
+  private mutating func keyReference(name: String, key: String) {
+    subdomain("name", name)
+    requiredName("key", key, NameSyntax.validateConfigKey)
   }
 
-  private mutating func fieldReference(_ reference: JSONObject) {
-    requiredOneOf(["v1"], "apiVersion", of: reference)
-    let path = reference["fieldPath"]?.string ?? ""
+  private mutating func fieldReference(_ reference: CoreV1.ObjectFieldSelector) {
+    requiredOneOf(["v1"], "apiVersion", reference.apiVersion)
+    let path = reference.fieldPath
     guard !path.isEmpty else { return required("fieldPath") }
     // A single label or annotation: metadata.labels['a'].
     if path.hasPrefix("metadata.labels['") || path.hasPrefix("metadata.annotations['") { return }
@@ -233,8 +212,8 @@ extension Validator {
     "requests.ephemeral-storage", "requests.memory",
   ]
 
-  mutating func resourceReference(_ reference: JSONObject) {
-    let resource = reference["resource"]?.string ?? ""
+  mutating func resourceReference(_ reference: CoreV1.ResourceFieldSelector) {
+    let resource = reference.resource
     if resource.isEmpty {
       required("resource")
     } else if !Self.resourceFields.contains(resource), !resource.contains("hugepages-") {
@@ -244,19 +223,18 @@ extension Validator {
 
   // MARK: - Mounts
 
-  private mutating func mounts(of container: JSONObject, volumes: PodVolumeNames) {
-    guard container["volumeMounts"] != nil else { return }
+  private mutating func mounts(of container: CoreV1.Container, volumes: PodVolumeNames) {
+    guard !container.volumeMounts.isEmpty else { return }
     var paths: Set<String> = []
-    let devices = Set((container["volumeDevices"]?.array ?? []).map { $0["name"]?.string ?? "" })
-    let devicePaths = Set(
-      (container["volumeDevices"]?.array ?? []).map { $0["devicePath"]?.string ?? "" })
-    each("volumeMounts", of: container) { validator, mount, _ in
-      let name = mount["name"]?.string ?? ""
+    let devices = Set(container.volumeDevices.map(\.name))
+    let devicePaths = Set(container.volumeDevices.map(\.devicePath))
+    each("volumeMounts", container.volumeMounts) { validator, mount in
+      let name = mount.name
       if name.isEmpty { validator.required("name") }
       if !volumes.names.contains(name) {
         validator.report(.notFound, "name", value: GoText.quoted(name))
       }
-      let path = mount["mountPath"]?.string ?? ""
+      let path = mount.mountPath
       if path.isEmpty { validator.required("mountPath") }
       if !paths.insert(path).inserted { validator.invalid("mountPath", path, "must be unique") }
       if devices.contains(name) {
@@ -265,32 +243,26 @@ extension Validator {
       if devicePaths.contains(path) {
         validator.invalid("mountPath", path, "must not already exist as a path in volumeDevices")
       }
-      if let expression = mount["subPathExpr"]?.string, !expression.isEmpty,
-        !(mount["subPath"]?.string ?? "").isEmpty
-      {
+      if !mount.subPathExpr.isEmpty, !mount.subPath.isEmpty {
         validator.invalid(
-          "subPathExpr", expression, "subPathExpr and subPath are mutually exclusive")
+          "subPathExpr", mount.subPathExpr, "subPathExpr and subPath are mutually exclusive")
       }
     }
     // Kubernetes reports the path of the list, not of the element.
     within("volumeMounts") { validator in
-      for mount in container["volumeMounts"]?.array ?? [] {
-        for field in ["subPath", "subPathExpr"] {
-          if let path = mount[field]?.string, !path.isEmpty {
-            validator.descendingPath(field, path)
-          }
-        }
+      for mount in container.volumeMounts {
+        validator.descendingPath("subPath", mount.subPath)
+        validator.descendingPath("subPathExpr", mount.subPathExpr)
         validator.propagation(of: mount, in: container)
         validator.recursiveReadOnly(of: mount)
       }
     }
   }
 
-  private mutating func propagation(of mount: JSONValue, in container: JSONObject) {
-    guard let mode = mount["mountPropagation"]?.string else { return }
-    let supported = ["Bidirectional", "HostToContainer", "None"]
-    if !supported.contains(mode) { unsupported("mountPropagation", mode, supported) }
-    if mode == "Bidirectional", container["securityContext"]?["privileged"]?.bool != true {
+  private mutating func propagation(of mount: CoreV1.VolumeMount, in container: CoreV1.Container) {
+    guard let mode = mount.mountPropagation else { return }
+    oneOf(["Bidirectional", "HostToContainer", "None"], "mountPropagation", mode)
+    if mode == "Bidirectional", container.securityContext?.privileged != true {
       forbidden(
         "mountPropagation",
         "Bidirectional mount propagation is available only to privileged containers")
@@ -298,16 +270,14 @@ extension Validator {
   }
 
   /// Validates `recursiveReadOnly` (validateMountRecursiveReadOnly).
-  private mutating func recursiveReadOnly(of mount: JSONValue) {
+  private mutating func recursiveReadOnly(of mount: CoreV1.VolumeMount) {
     let field = "recursiveReadOnly"
-    guard let mode = mount[field]?.string, mode != "Disabled" else { return }
+    guard let mode = mount.recursiveReadOnly, mode != "Disabled" else { return }
     guard ["Enabled", "IfPossible"].contains(mode) else {
       return unsupported(field, mode, ["Disabled", "Enabled", "IfPossible"])
     }
-    if mount["readOnly"]?.bool != true {
-      forbidden(field, "may only be specified when readOnly is true")
-    }
-    if let propagation = mount["mountPropagation"]?.string, propagation != "None" {
+    if !mount.readOnly { forbidden(field, "may only be specified when readOnly is true") }
+    if let propagation = mount.mountPropagation, propagation != "None" {
       forbidden(field, "may only be specified when mountPropagation is None or not specified")
     }
   }
@@ -326,21 +296,21 @@ extension Validator {
 
   // MARK: - Security
 
-  private mutating func securityContext(of container: JSONObject) {
-    guard let context = container["securityContext"]?.object else { return }
+  private mutating func securityContext(of container: CoreV1.Container) {
+    guard let context = container.securityContext else { return }
     within("securityContext") { validator in
-      validator.userOrGroupID("runAsUser", of: context)
-      validator.userOrGroupID("runAsGroup", of: context)
-      validator.oneOf(["Default", "Unmasked"], "procMount", of: context)
-      validator.profiles(of: context)
-      guard context["allowPrivilegeEscalation"]?.bool == false else { return }
-      let dump = GoText.structure("core.SecurityContext", .object(context))
-      if context["privileged"]?.bool == true {
+      validator.userOrGroupID("runAsUser", context.runAsUser)
+      validator.userOrGroupID("runAsGroup", context.runAsGroup)
+      validator.oneOf(["Default", "Unmasked"], "procMount", context.procMount)
+      validator.profiles(context.seccompProfile, context.appArmorProfile)
+      guard context.allowPrivilegeEscalation == false else { return }
+      let dump = GoText.structure("core.SecurityContext", context.value)
+      if context.privileged == true {
         validator.report(
           .invalid, value: dump,
           "cannot set `allowPrivilegeEscalation` to false and `privileged` to true")
       }
-      if context["capabilities"]?["add"]?.array?.contains("CAP_SYS_ADMIN") == true {
+      if context.capabilities?.add.contains("CAP_SYS_ADMIN") == true {
         validator.report(
           .invalid, value: dump,
           "cannot set `allowPrivilegeEscalation` to false and `capabilities.Add` CAP_SYS_ADMIN")

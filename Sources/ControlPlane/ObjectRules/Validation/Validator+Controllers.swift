@@ -8,67 +8,58 @@ extension Validator {
   // MARK: - DaemonSet
 
   mutating func daemonSet(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
-    let template = spec["template"]?.object ?? JSONObject()
+    let spec = AppsV1.DaemonSet(object).spec
+    let template = spec.template
     within("spec") { validator in
-      if let selector = spec["selector"]?.object {
-        validator.within("selector") { $0.labelSelector(selector) }
-      }
-      validator.templateMatches(spec)
-      if let selector = spec["selector"]?.object, Self.isEmpty(selector) {
-        validator.emptySelector(spec, "daemonset")
-      }
+      validator.ifObject("selector", spec.selector) { $0.labelSelector($1) }
+      validator.templateMatches(spec.template, spec.selector)
+      if let selector = spec.selector { validator.nonemptySelector(selector, "daemonset") }
       validator.within("template") { validator in
         validator.podTemplate(template)
         validator.longRunningTemplate(template, "DaemonSet")
       }
-      validator.nonnegative("minReadySeconds", of: spec)
+      validator.nonnegative("minReadySeconds", spec.minReadySeconds)
       validator.daemonSetStrategy(of: spec)
-      validator.nonnegative("revisionHistoryLimit", of: spec)
+      validator.nonnegative("revisionHistoryLimit", spec.revisionHistoryLimit)
     }
   }
 
   /// Checks that the selector matches the template's labels. An invalid selector is reported
   /// separately.
-  private mutating func templateMatches(_ spec: JSONObject) {
-    guard let selector = try? LabelSelector(json: spec["selector"]) else { return }
-    let meta = spec["template"]?["metadata"]?.object ?? JSONObject()
-    within("template") { $0.templateLabels(meta, selectedBy: selector) }
+  mutating func templateMatches(
+    _ template: CoreV1.PodTemplateSpec, _ selector: MetaV1.LabelSelector?
+  ) {
+    guard let selector = try? LabelSelector(json: selector?.value) else { return }
+    within("template") { $0.templateLabels(template.metadata, selectedBy: selector) }
   }
 
-  static func isEmpty(_ selector: JSONObject) -> Bool {
-    (selector["matchLabels"]?.object ?? JSONObject()).isEmpty
-      && (selector["matchExpressions"]?.array ?? []).isEmpty
-  }
-
-  private mutating func emptySelector(_ spec: JSONObject, _ kind: String) {
+  mutating func nonemptySelector(_ selector: MetaV1.LabelSelector, _ kind: String) {
+    guard selector.matchLabels.isEmpty, selector.matchExpressions.isEmpty else { return }
     report(
-      .invalid, "selector", value: GoText.structure("v1.LabelSelector", spec["selector"]),
+      .invalid, "selector", value: GoText.structure("v1.LabelSelector", selector.value),
       "empty selector is invalid for \(kind)")
   }
 
-  private mutating func daemonSetStrategy(of spec: JSONObject) {
-    let strategy = spec["updateStrategy"]?.object ?? JSONObject()
-    switch strategy["type"]?.string ?? "" {
+  private mutating func daemonSetStrategy(of spec: AppsV1.DaemonSetSpec) {
+    let strategy = spec.updateStrategy
+    switch strategy.type {
     case "OnDelete": break
     case "RollingUpdate":
-      guard let rolling = strategy["rollingUpdate"]?.object else {
+      guard let rolling = strategy.rollingUpdate else {
         return required("updateStrategy.rollingUpdate")
       }
-      within("updateStrategy") { validator in
-        validator.within("rollingUpdate") { $0.daemonSetRolling(rolling) }
-      }
+      within("updateStrategy.rollingUpdate") { $0.daemonSetRolling(rolling) }
     default:
       report(
         .unsupported, "updateStrategy",
-        value: GoText.structure("apps.DaemonSetUpdateStrategy", .object(strategy)),
+        value: GoText.structure("apps.DaemonSetUpdateStrategy", strategy.value),
         Self.supported(["OnDelete", "RollingUpdate"]))
     }
   }
 
-  private mutating func daemonSetRolling(_ rolling: JSONObject) {
-    let unavailable = countOrPercent("maxUnavailable", of: rolling)
-    let surge = countOrPercent("maxSurge", of: rolling)
+  private mutating func daemonSetRolling(_ rolling: AppsV1.RollingUpdateDaemonSet) {
+    let unavailable = countOrPercent("maxUnavailable", rolling.maxUnavailable)
+    let surge = countOrPercent("maxSurge", rolling.maxSurge)
     atMost100Percent("maxUnavailable", unavailable)
     atMost100Percent("maxSurge", surge)
     switch (Self.number(unavailable) != 0, Self.number(surge) != 0) {
@@ -101,27 +92,29 @@ extension Validator {
   // MARK: - StatefulSet
 
   mutating func statefulSet(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
+    let spec = AppsV1.StatefulSet(object).spec
     within("spec") { validator in
       validator.podManagement(of: spec)
       validator.statefulSetStrategy(of: spec)
-      validator.ifObject("persistentVolumeClaimRetentionPolicy", of: spec) { validator, policy in
+      validator.ifObject(
+        "persistentVolumeClaimRetentionPolicy", spec.persistentVolumeClaimRetentionPolicy
+      ) { validator, policy in
         for field in ["whenDeleted", "whenScaled"] {
-          validator.oneOf(["Delete", "Retain"], field, of: policy)
+          validator.oneOf(["Delete", "Retain"], field, of: policy.json)
         }
       }
-      validator.nonnegative("replicas", of: spec)
-      validator.nonnegative("minReadySeconds", of: spec)
-      validator.ifObject("ordinals", of: spec) { $0.nonnegative("start", of: $1) }
-      if let selector = spec["selector"]?.object {
+      validator.nonnegative("replicas", spec.replicas)
+      validator.nonnegative("minReadySeconds", spec.minReadySeconds)
+      validator.ifObject("ordinals", spec.ordinals) { $0.nonnegative("start", $1.start) }
+      if let selector = spec.selector {
         validator.within("selector") { $0.labelSelector(selector) }
-        if Self.isEmpty(selector) { validator.emptySelector(spec, "statefulset") }
+        validator.nonemptySelector(selector, "statefulset")
       } else {
         validator.required("selector")
       }
-      validator.templateMatches(spec)
-      validator.each("volumeClaimTemplates", of: spec) { validator, claim, _ in
-        validator.persistentVolumeClaim(claim)
+      validator.templateMatches(spec.template, spec.selector)
+      validator.each("volumeClaimTemplates", spec.volumeClaimTemplates) { validator, claim in
+        validator.persistentVolumeClaim(claim.json)
       }
       let template = Self.templateWithClaims(of: spec)
       validator.within("template") { validator in
@@ -133,25 +126,25 @@ extension Validator {
 
   /// Returns a StatefulSet's template with a volume for each claim template, and without the names
   /// that the controller replaces.
-  private static func templateWithClaims(of spec: JSONObject) -> JSONObject {
-    var template = spec["template"]?.object ?? JSONObject()
-    let names = Set(
-      (spec["volumeClaimTemplates"]?.array ?? []).compactMap { $0["metadata"]?["name"]?.string })
-    let others = (template["spec"]?["volumes"]?.array ?? []).filter {
-      !names.contains($0["name"]?.string ?? "")
+  private static func templateWithClaims(of spec: AppsV1.StatefulSetSpec) -> CoreV1.PodTemplateSpec
+  {
+    var template = spec.template
+    // A claim template without a name gets no volume.
+    let names = Set(spec.volumeClaimTemplates.compactMap { $0.metadata.json["name"]?.string })
+    let claims = names.sorted().map { name in
+      CoreV1.Volume {
+        $0.name = name
+        $0.persistentVolumeClaim = .init { $0.claimName = name }
+      }
     }
-    let claims = names.sorted().map { name -> JSONValue in
-      ["name": .string(name), "persistentVolumeClaim": ["claimName": .string(name)]]
-    }
-    template.edit("spec") { spec in
-      spec = spec.without("hostname", "subdomain")
-      spec["volumes"] = .array(others + claims)
-    }
+    template.spec.volumes = template.spec.volumes.filter { !names.contains($0.name) } + claims
+    template.spec.hostname = ""
+    template.spec.subdomain = ""
     return template
   }
 
-  private mutating func podManagement(of spec: JSONObject) {
-    switch spec["podManagementPolicy"]?.string ?? "" {
+  private mutating func podManagement(of spec: AppsV1.StatefulSetSpec) {
+    switch spec.podManagementPolicy {
     case "": required("podManagementPolicy")
     case "OrderedReady", "Parallel": break
     case let policy:
@@ -159,34 +152,32 @@ extension Validator {
     }
   }
 
-  private mutating func statefulSetStrategy(of spec: JSONObject) {
-    let strategy = spec["updateStrategy"]?.object ?? JSONObject()
-    let rolling = strategy["rollingUpdate"]?.object
-    switch strategy["type"]?.string ?? "" {
+  private mutating func statefulSetStrategy(of spec: AppsV1.StatefulSetSpec) {
+    let strategy = spec.updateStrategy
+    let rolling = strategy.rollingUpdate
+    switch strategy.type {
     case "": required("updateStrategy")
     case "OnDelete":
       if let rolling {
         report(
           .invalid, "updateStrategy.rollingUpdate",
-          value: GoText.structure("apps.RollingUpdateStatefulSetStrategy", .object(rolling)),
+          value: GoText.structure("apps.RollingUpdateStatefulSetStrategy", rolling.value),
           "only allowed for updateStrategy 'RollingUpdate'")
       }
     case "RollingUpdate":
-      within("updateStrategy") { validator in
-        validator.within("rollingUpdate") { $0.statefulSetRolling(rolling ?? JSONObject()) }
-      }
+      ifObject("updateStrategy.rollingUpdate", rolling) { $0.statefulSetRolling($1) }
     default:
       report(
         .invalid, "updateStrategy",
-        value: GoText.structure("apps.StatefulSetUpdateStrategy", .object(strategy)),
+        value: GoText.structure("apps.StatefulSetUpdateStrategy", strategy.value),
         "must be 'RollingUpdate' or 'OnDelete'")
     }
   }
 
-  private mutating func statefulSetRolling(_ rolling: JSONObject) {
-    nonnegative("partition", of: rolling)
-    guard IntOrString(json: rolling["maxUnavailable"]) != nil else { return }
-    let unavailable = countOrPercent("maxUnavailable", of: rolling)
+  private mutating func statefulSetRolling(_ rolling: AppsV1.RollingUpdateStatefulSetStrategy) {
+    nonnegative("partition", rolling.partition)
+    guard rolling.maxUnavailable != nil else { return }
+    let unavailable = countOrPercent("maxUnavailable", rolling.maxUnavailable)
     if Self.number(unavailable) == 0 {
       report(.invalid, "maxUnavailable", value: GoText.intOrString(unavailable), "cannot be 0")
     }
@@ -215,15 +206,13 @@ extension Validator {
     for counter in ["replicas"] + counters + ["observedGeneration", "collisionCount"] {
       nonnegative(counter, of: status)
     }
-    let replicas = status["replicas"]?.int64 ?? 0
+    let counts = AppsV1.StatefulSetStatus(status)
     for counter in counters {
-      if let count = status[counter]?.int64, count > replicas {
+      if let count = status[counter]?.int64, count > counts.replicas {
         invalid(counter, count, "cannot be greater than status.replicas")
       }
     }
-    if let available = status["availableReplicas"]?.int64,
-      available > status["readyReplicas"]?.int64 ?? 0
-    {
+    if let available = status["availableReplicas"]?.int64, available > counts.readyReplicas {
       invalid("availableReplicas", available, "cannot be greater than status.readyReplicas")
     }
   }
@@ -237,7 +226,9 @@ extension Validator {
       validator.nonnegative("minReadySeconds", of: spec)
       if labels.isEmpty { validator.required("selector") }
       validator.nonnegative("replicas", of: spec)
-      guard let template = spec["template"]?.object else { return validator.required("template") }
+      guard let template = spec["template"]?.object.map({ CoreV1.PodTemplateSpec($0) }) else {
+        return validator.required("template")
+      }
       validator.within("template") { validator in
         validator.controllerLabels(template, labels)
         validator.podTemplate(template)
@@ -246,8 +237,9 @@ extension Validator {
     }
   }
 
-  private mutating func controllerLabels(_ template: JSONObject, _ selector: JSONObject) {
-    let labels = template["metadata"]?["labels"]
+  private mutating func controllerLabels(_ template: CoreV1.PodTemplateSpec, _ selector: JSONObject)
+  {
+    let labels = template.metadata.json["labels"]
     guard selector.members.contains(where: { labels?[$0.name] != $0.value }) else { return }
     report(
       .invalid, "metadata.labels", value: GoText.map(labels),
@@ -255,7 +247,7 @@ extension Validator {
   }
 
   mutating func podTemplateObject(_ object: JSONObject) {
-    let template = object["template"]?.object ?? JSONObject()
+    let template = CoreV1.PodTemplateSpec(value: object["template"])
     within("template") { $0.podTemplate(template) }
   }
 
@@ -263,7 +255,7 @@ extension Validator {
     if object["data"] == nil || object["data"]?.isNull == true {
       required("data", "data is mandatory")
     }
-    nonnegative("revision", of: object)
+    nonnegative("revision", AppsV1.ControllerRevision(object).revision)
   }
 
   mutating func controllerRevisionUpdate(_ object: JSONObject, replacing old: JSONObject) {

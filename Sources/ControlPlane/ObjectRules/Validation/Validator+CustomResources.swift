@@ -9,7 +9,7 @@ extension Validator {
     let spec = object["spec"]?.object ?? JSONObject()
     let names = spec["names"]?.object ?? JSONObject()
     let group = spec["group"]?.string ?? ""
-    let name = object["metadata"]?["name"]?.string ?? ""
+    let name = AnyKind.Object(object).metadata.name
     if old == nil, name != "\(names["plural"]?.string ?? "").\(group)" {
       invalid("metadata.name", name, "must be spec.names.plural+\".\"+spec.group")
     }
@@ -70,9 +70,9 @@ extension Validator {
   mutating func apiApproval(of object: JSONObject, replacing old: JSONObject?) {
     let group = object["spec"]?["group"]?.string ?? ""
     let key = "api-approved.kubernetes.io"
-    let text = object["metadata"]?["annotations"]?[key]?.string ?? ""
+    let text = AnyKind.Object(object).metadata.annotations[key] ?? ""
     guard ["k8s.io", "kubernetes.io"].contains(where: { ".\(group)".hasSuffix(".\($0)") }),
-      old.map({ $0["metadata"]?["annotations"]?[key]?.string ?? "" }) != text
+      old.map({ AnyKind.Object($0).metadata.annotations[key] ?? "" }) != text
     else { return }
     let prefix = "protected groups must have approval annotation \"\(key)\""
     let source = "see https://github.com/kubernetes/enhancements/pull/1111"
@@ -146,8 +146,8 @@ extension Validator {
   // MARK: - Updates
 
   mutating func customResourceUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    let isEstablished = (old["status"]?["conditions"]?.array ?? []).contains {
-      $0["type"] == "Established" && $0["status"] == "True"
+    let isEstablished = AnyKind.Object(old).status.conditions.contains {
+      $0.type == "Established" && $0.status == "True"
     }
     let spec = object["spec"]?.object ?? JSONObject()
     let before = old["spec"]?.object ?? JSONObject()

@@ -12,33 +12,31 @@ struct PodVolumeNames {
 
   init() {}
 
-  init(of spec: JSONObject) {
-    for volume in spec["volumes"]?.array ?? [] { _ = insert(volume) }
+  init(of spec: CoreV1.PodSpec) {
+    for volume in spec.volumes { _ = insert(volume) }
   }
 
   /// Adds a volume. Returns false if its name is a duplicate.
-  mutating func insert(_ volume: JSONValue) -> Bool {
-    let name = volume["name"]?.string ?? ""
-    if volume["persistentVolumeClaim"]?.object != nil || volume["ephemeral"]?.object != nil {
-      devices.insert(name)
+  mutating func insert(_ volume: CoreV1.Volume) -> Bool {
+    if volume.persistentVolumeClaim != nil || volume.ephemeral != nil {
+      devices.insert(volume.name)
     }
-    if volume["emptyDir"]?.object != nil { emptyDirs.insert(name) }
-    return names.insert(name).inserted
+    if volume.emptyDir != nil { emptyDirs.insert(volume.name) }
+    return names.insert(volume.name).inserted
   }
 }
 
 /// Validates core/v1 VolumeDevice (ValidateVolumeDevices).
 extension Validator {
-  mutating func devices(of container: JSONObject, volumes: PodVolumeNames) {
-    guard container["volumeDevices"] != nil else { return }
+  mutating func devices(of container: CoreV1.Container, volumes: PodVolumeNames) {
+    guard !container.volumeDevices.isEmpty else { return }
     var names: Set<String> = []
     var paths: Set<String> = []
-    let mounts = Set((container["volumeMounts"]?.array ?? []).map { $0["name"]?.string ?? "" })
-    let mountPaths = Set(
-      (container["volumeMounts"]?.array ?? []).map { $0["mountPath"]?.string ?? "" })
-    each("volumeDevices", of: container) { validator, device, _ in
-      let name = device["name"]?.string ?? ""
-      let path = device["devicePath"]?.string ?? ""
+    let mounts = Set(container.volumeMounts.map(\.name))
+    let mountPaths = Set(container.volumeMounts.map(\.mountPath))
+    each("volumeDevices", container.volumeDevices) { validator, device in
+      let name = device.name
+      let path = device.devicePath
       if name.isEmpty { validator.required("name") }
       if names.contains(name) { validator.invalid("name", name, "must be unique") }
       if !volumes.names.contains(name) {

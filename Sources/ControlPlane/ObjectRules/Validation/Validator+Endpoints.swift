@@ -4,40 +4,37 @@ import Objects
 /// Validates core/v1 Endpoints and discovery/v1 EndpointSlice.
 extension Validator {
   mutating func endpoints(_ object: JSONObject) {
-    each("subsets", of: object) { validator, subset, _ in
-      if (subset["addresses"]?.array ?? []).isEmpty,
-        (subset["notReadyAddresses"]?.array ?? []).isEmpty
-      {
+    each("subsets", CoreV1.Endpoints(object).subsets) { validator, subset in
+      if subset.addresses.isEmpty, subset.notReadyAddresses.isEmpty {
         validator.required(nil, "must specify `addresses` or `notReadyAddresses`")
       }
-      for list in ["addresses", "notReadyAddresses"] {
-        validator.each(list, of: subset) { validator, address, _ in
-          let text = address["ip"]?.string ?? ""
-          if !AddressSyntax.isAddress(text) { validator.invalidAddress(text, "ip") }
-          if let host = address["hostname"]?.string, !host.isEmpty {
-            validator.invalid("hostname", host, NameSyntax.validatePlainLabel(host))
-          }
-          validator.subdomain("nodeName", of: address)
-          validator.nonSpecialAddress(text, "ip", isOnNode: address["nodeName"]?.string != nil)
-        }
-      }
-      let requiresNames = (subset["ports"]?.array ?? []).count > 1
-      validator.each("ports", of: subset) { validator, port, _ in
-        let name = port["name"]?.string ?? ""
-        if name.isEmpty {
+      validator.each("addresses", subset.addresses) { $0.endpointAddress($1) }
+      validator.each("notReadyAddresses", subset.notReadyAddresses) { $0.endpointAddress($1) }
+      let requiresNames = subset.ports.count > 1
+      validator.each("ports", subset.ports) { validator, port in
+        if port.name.isEmpty {
           if requiresNames { validator.required("name") }
         } else {
-          validator.invalid("name", name, NameSyntax.validatePlainLabel(name))
+          validator.invalid("name", port.name, NameSyntax.validatePlainLabel(port.name))
         }
-        validator.portNumber("port", port["port"]?.int64 ?? 0)
-        validator.requiredOneOf(Self.protocols, "protocol", of: port)
-        validator.qualifiedName("appProtocol", of: port)
+        validator.portNumber("port", port.port)
+        validator.requiredOneOf(Self.protocols, "protocol", port.protocol)
+        validator.qualifiedName("appProtocol", port.appProtocol)
       }
     }
   }
 
-  mutating func subdomain(_ field: String, of parent: JSONObject) {
-    guard let name = parent[field]?.string else { return }
+  private mutating func endpointAddress(_ address: CoreV1.EndpointAddress) {
+    if !AddressSyntax.isAddress(address.ip) { invalidAddress(address.ip, "ip") }
+    if !address.hostname.isEmpty {
+      invalid("hostname", address.hostname, NameSyntax.validatePlainLabel(address.hostname))
+    }
+    subdomain("nodeName", address.nodeName)
+    nonSpecialAddress(address.ip, "ip", isOnNode: address.nodeName != nil)
+  }
+
+  mutating func subdomain(_ field: String, _ name: String?) {
+    guard let name else { return }
     invalid(field, name, NameSyntax.validateSubdomain(name))
   }
 
@@ -48,38 +45,36 @@ extension Validator {
   private static let addressesMax = 100
 
   mutating func endpointSlice(_ object: JSONObject) {
-    let type = object["addressType"]?.string ?? ""
-    requiredOneOf(["FQDN", "IPv4", "IPv6"], "addressType", of: object)
-    guard atMost(Self.endpointsMax, "endpoints", of: object) else { return }
-    each("endpoints", of: object) { validator, endpoint, _ in
-      validator.sliceAddresses(
-        endpoint["addresses"]?.array ?? [], type, isOnNode: endpoint["nodeName"]?.string != nil)
-      validator.subdomain("nodeName", of: endpoint)
-      if let host = endpoint["hostname"]?.string {
+    let slice = DiscoveryV1.EndpointSlice(object)
+    let (type, endpoints) = (slice.addressType, slice.endpoints)
+    requiredOneOf(["FQDN", "IPv4", "IPv6"], "addressType", type)
+    guard atMost(Self.endpointsMax, "endpoints", endpoints.count) else { return }
+    each("endpoints", endpoints) { validator, endpoint in
+      validator.sliceAddresses(endpoint.addresses, type, isOnNode: endpoint.nodeName != nil)
+      validator.subdomain("nodeName", endpoint.nodeName)
+      if let host = endpoint.hostname {
         validator.invalid("hostname", host, NameSyntax.validatePlainLabel(host))
       }
-      validator.ifObject("hints", of: endpoint) { $0.hints($1) }
+      validator.ifObject("hints", endpoint.hints) { $0.hints($1) }
     }
-    slicePorts(of: object)
+    slicePorts(slice.ports)
   }
 
-  private mutating func hints(_ hints: JSONObject) {
-    for field in ["forZones", "forNodes"] {
-      atMost(8, field, of: hints)
+  private mutating func hints(_ hints: DiscoveryV1.EndpointHints) {
+    for (field, list, syntax) in [
+      ("forZones", hints.forZones.map(\.name), NameSyntax.validateLabelValue),
+      ("forNodes", hints.forNodes.map(\.name), NameSyntax.validateSubdomain),
+    ] {
+      atMost(8, field, list.count)
       var names: Set<String> = []
-      each(field, of: hints) { validator, hint, _ in
-        let name = hint["name"]?.string ?? ""
-        let syntax =
-          field == "forZones" ? NameSyntax.validateLabelValue : NameSyntax.validateSubdomain
+      each(field, list) { validator, name in
         validator.invalid("name", name, syntax(name))
         if !names.insert(name).inserted { validator.duplicate("name", name) }
       }
     }
   }
 
-  private mutating func sliceAddresses(
-    _ addresses: [JSONValue], _ type: String, isOnNode: Bool
-  ) {
+  private mutating func sliceAddresses(_ addresses: [String], _ type: String, isOnNode: Bool) {
     within("addresses") { validator in
       if addresses.isEmpty {
         validator.required(nil, "must contain at least 1 address")
@@ -89,8 +84,7 @@ extension Validator {
           "must have at most \(Self.addressesMax) items")
       }
       // Kubernetes reports the path of the list, not of the element.
-      for address in addresses {
-        let text = address.string ?? ""
+      for text in addresses {
         switch type {
         case "IPv4", "IPv6":
           let isIPv4 = AddressLiteral(text)?.isIPv4
@@ -106,17 +100,17 @@ extension Validator {
     }
   }
 
-  private mutating func slicePorts(of object: JSONObject) {
-    guard atMost(Self.slicePortsMax, "ports", of: object) else { return }
+  private mutating func slicePorts(_ ports: [DiscoveryV1.EndpointPort]) {
+    guard atMost(Self.slicePortsMax, "ports", ports.count) else { return }
     var names: Set<String> = []
-    each("ports", of: object) { validator, port, _ in
-      let name = port["name"]?.string ?? ""
+    each("ports", ports) { validator, port in
+      let name = port.name ?? ""
       if !name.isEmpty {
         validator.invalid("name", name, NameSyntax.validatePlainLabel(name))
       }
       if !names.insert(name).inserted { validator.duplicate("name", name) }
-      validator.requiredOneOf(Self.protocols, "protocol", of: port)
-      validator.qualifiedName("appProtocol", of: port)
+      validator.requiredOneOf(Self.protocols, "protocol", port.protocol)
+      validator.qualifiedName("appProtocol", port.appProtocol)
     }
   }
 }

@@ -12,24 +12,15 @@ extension Validator {
         validator.invalid(
           "matchingPrecedence", precedence,
           precedence < 1 ? "must be a positive value" : "must not be greater than 10000")
-      } else if precedence == 1, object["metadata"]?["name"] != "exempt" {
+      } else if precedence == 1, AnyKind.Object(object).metadata.name != "exempt" {
         validator.invalid("matchingPrecedence", precedence, "is reserved for the schema `exempt`")
       }
-      validator.within("priorityLevelConfiguration") {
-        $0.requiredName(of: spec["priorityLevelConfiguration"]?.object ?? JSONObject())
-      }
+      let level = spec["priorityLevelConfiguration"]?["name"]?.string ?? ""
+      validator.requiredName("priorityLevelConfiguration.name", level, NameSyntax.validateSubdomain)
       validator.ifObject("distinguisherMethod", of: spec) {
         $0.requiredOneOf(["ByNamespace", "ByUser"], "type", of: $1)
       }
       validator.each("rules", of: spec) { validator, rule, _ in validator.flowRule(rule) }
-    }
-  }
-
-  private mutating func requiredName(of parent: JSONObject) {
-    if (parent["name"]?.string ?? "").isEmpty {
-      required("name")
-    } else {
-      subdomain("name", of: parent)
     }
   }
 
@@ -89,7 +80,7 @@ extension Validator {
     let spec = object["spec"]?.object ?? JSONObject()
     within("spec") { validator in
       validator.requiredOneOf(["Exempt", "Limited"], "type", of: spec)
-      if (spec["type"] == "Exempt") != (object["metadata"]?["name"] == "exempt") {
+      if (spec["type"] == "Exempt") != (AnyKind.Object(object).metadata.name == "exempt") {
         validator.forbidden("type", "must be Exempt for the level `exempt`, and for no other")
       }
       if spec["type"] == "Limited", spec["limited"]?.object == nil {

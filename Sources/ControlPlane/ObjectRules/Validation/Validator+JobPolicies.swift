@@ -12,37 +12,37 @@ extension Validator {
   private static let rulesMax = 20
   private static let exitCodesMax = 255
 
-  mutating func managedBy(of spec: JSONObject) {
-    guard let name = spec["managedBy"]?.string else { return }
+  mutating func managedBy(of spec: BatchV1.JobSpec) {
+    guard let name = spec.managedBy else { return }
     invalid("managedBy", name, NameSyntax.validateDomainPath(name))
     if name.utf8.count > 63 { report(.tooLong, "managedBy", "may not be more than 63 bytes") }
   }
 
-  mutating func completionMode(of spec: JSONObject) {
-    oneOf(["NonIndexed", "Indexed"], "completionMode", of: spec)
-    guard spec["completionMode"]?.string == "Indexed" else {
+  mutating func completionMode(of spec: BatchV1.JobSpec) {
+    oneOf(["NonIndexed", "Indexed"], "completionMode", spec.completionMode)
+    guard spec.completionMode == "Indexed" else {
       for field in ["backoffLimitPerIndex", "maxFailedIndexes"] {
-        if let number = spec[field]?.int64 {
+        if let number = spec.json[field]?.int64 {
           invalid(field, number, "requires indexed completion mode")
         }
       }
       return
     }
-    let completions = spec["completions"]?.int64
+    let completions = spec.completions
     if completions == nil { required("completions", "when completion mode is Indexed") }
-    let parallelism = spec["parallelism"]?.int64
+    let parallelism = spec.parallelism
     if let parallelism, parallelism > Self.indexedParallelismMax {
       invalid(
         "parallelism", parallelism,
         "must be less than or equal to \(Self.indexedParallelismMax) when completion mode is "
           + "Indexed")
     }
-    let failed = spec["maxFailedIndexes"]?.int64
+    let failed = spec.maxFailedIndexes
     if let failed, let completions, failed > completions {
       invalid("maxFailedIndexes", failed, "must be less than or equal to completions")
     }
     guard let completions, completions > Self.completionsSoftMax,
-      spec["backoffLimitPerIndex"]?.int64 != nil
+      spec.backoffLimitPerIndex != nil
     else { return }
     if failed == nil {
       required(
@@ -58,52 +58,52 @@ extension Validator {
     }
   }
 
-  mutating func jobPolicies(of spec: JSONObject) {
-    ifObject("podFailurePolicy", of: spec) { $0.failurePolicy($1, spec) }
-    if let policy = spec["successPolicy"]?.object {
-      if spec["completionMode"]?.string == "Indexed" {
+  mutating func jobPolicies(of spec: BatchV1.JobSpec) {
+    ifObject("podFailurePolicy", spec.podFailurePolicy) { $0.failurePolicy($1, spec) }
+    if let policy = spec.successPolicy {
+      if spec.completionMode == "Indexed" {
         within("successPolicy") { $0.successPolicy(policy, spec) }
       } else {
         report(
           .invalid, "successPolicy",
-          value: GoText.structure("batch.SuccessPolicy", .object(policy)),
+          value: GoText.structure("batch.SuccessPolicy", policy.value),
           "requires indexed completion mode")
       }
     }
-    let hasFailurePolicy = spec["podFailurePolicy"]?.object != nil
+    let hasFailurePolicy = spec.podFailurePolicy != nil
     oneOf(
       hasFailurePolicy ? ["Failed"] : ["Failed", "TerminatingOrFailed"], "podReplacementPolicy",
-      of: spec)
+      spec.podReplacementPolicy)
   }
 
   // MARK: - Failure
 
-  private mutating func failurePolicy(_ policy: JSONObject, _ spec: JSONObject) {
-    atMost(Self.rulesMax, "rules", of: policy)
-    let template = spec["template"]?["spec"]
-    let containers =
-      (template?["containers"]?.array ?? []) + (template?["initContainers"]?.array ?? [])
-    let names = Set(containers.compactMap { $0["name"]?.string })
-    each("rules", of: policy) { validator, rule, _ in
+  private mutating func failurePolicy(_ policy: BatchV1.PodFailurePolicy, _ spec: BatchV1.JobSpec) {
+    atMost(Self.rulesMax, "rules", policy.rules.count)
+    let template = spec.template.spec
+    // A container without a name cannot be referenced.
+    let names = Set(
+      (template.containers + template.initContainers).compactMap { $0.json["name"]?.string })
+    each("rules", policy.rules) { validator, rule in
       validator.failureRule(rule, spec, containers: names)
     }
   }
 
   private mutating func failureRule(
-    _ rule: JSONObject, _ spec: JSONObject, containers: Set<String>
+    _ rule: BatchV1.PodFailurePolicyRule, _ spec: BatchV1.JobSpec, containers: Set<String>
   ) {
-    requiredEnum(["Count", "FailIndex", "FailJob", "Ignore"], "action", of: rule)
-    if rule["action"]?.string == "FailIndex", spec["backoffLimitPerIndex"]?.int64 == nil {
+    requiredEnum(["Count", "FailIndex", "FailJob", "Ignore"], "action", rule.action)
+    if rule.action == "FailIndex", spec.backoffLimitPerIndex == nil {
       invalid("action", "FailIndex", "requires the backoffLimitPerIndex to be set")
     }
-    let codes = rule["onExitCodes"]?.object
-    let conditions = rule["onPodConditions"]?.array ?? []
-    if let codes { within("onExitCodes") { $0.exitCodes(codes, containers: containers) } }
-    atMost(Self.rulesMax, "onPodConditions", of: rule)
-    each("onPodConditions", of: rule) { validator, pattern, _ in
-      let type = pattern["type"]?.string ?? ""
+    let codes = rule.onExitCodes
+    let conditions = rule.onPodConditions
+    ifObject("onExitCodes", codes) { $0.exitCodes($1, containers: containers) }
+    atMost(Self.rulesMax, "onPodConditions", conditions.count)
+    each("onPodConditions", conditions) { validator, pattern in
+      let type = pattern.type
       validator.invalid("type", type, NameSyntax.validateQualifiedName(type))
-      validator.requiredEnum(["False", "True", "Unknown"], "status", of: pattern)
+      validator.requiredEnum(["False", "True", "Unknown"], "status", pattern.status)
     }
     if codes != nil, !conditions.isEmpty {
       report(
@@ -116,22 +116,24 @@ extension Validator {
     }
   }
 
-  private mutating func exitCodes(_ codes: JSONObject, containers: Set<String>) {
-    requiredEnum(["In", "NotIn"], "operator", of: codes)
-    if let name = codes["containerName"]?.string, !containers.contains(name) {
+  private mutating func exitCodes(
+    _ codes: BatchV1.PodFailurePolicyOnExitCodesRequirement, containers: Set<String>
+  ) {
+    requiredEnum(["In", "NotIn"], "operator", codes.operator)
+    if let name = codes.containerName, !containers.contains(name) {
       invalid(
         "containerName", name,
         "must be one of the container or initContainer names in the pod template")
     }
-    let values = (codes["values"]?.array ?? []).compactMap(\.int64)
+    let values = codes.values
     let list = "[]int32{\(values.map(String.init).joined(separator: ", "))}"
     if values.isEmpty {
       report(.invalid, "values", value: list, "at least one value is required")
     }
-    atMost(Self.exitCodesMax, "values", of: codes)
+    atMost(Self.exitCodesMax, "values", values.count)
     var seen: Set<Int64> = []
     for (position, value) in values.enumerated() {
-      if value == 0, codes["operator"]?.string == "In" {
+      if value == 0, codes.operator == "In" {
         invalid("values[\(position)]", value, "must not be 0 for the In operator")
       }
       if !seen.insert(value).inserted {
@@ -142,29 +144,29 @@ extension Validator {
   }
 
   /// Requires a string field with one of these values.
-  private mutating func requiredEnum(_ values: [String], _ field: String, of parent: JSONObject) {
-    guard (parent[field]?.string ?? "").isEmpty else { return oneOf(values, field, of: parent) }
+  private mutating func requiredEnum(_ values: [String], _ field: String, _ text: String) {
+    guard text.isEmpty else { return oneOf(values, field, text) }
     required(
       field, "valid values: [\(values.map(GoText.quoted).joined(separator: " "))]")
   }
 
   // MARK: - Success
 
-  private mutating func successPolicy(_ policy: JSONObject, _ spec: JSONObject) {
-    let rules = policy["rules"]?.array ?? []
+  private mutating func successPolicy(_ policy: BatchV1.SuccessPolicy, _ spec: BatchV1.JobSpec) {
+    let rules = policy.rules
     if rules.isEmpty {
       required(
         "rules", "at least one rules must be specified when the successPolicy is specified")
     }
-    atMost(Self.rulesMax, "rules", of: policy)
+    atMost(Self.rulesMax, "rules", policy.rules.count)
     // A missing `completions` has already been reported.
-    guard let completions = spec["completions"]?.int64 else { return }
-    each("rules", of: policy) { validator, rule, _ in validator.successRule(rule, completions) }
+    guard let completions = spec.completions else { return }
+    each("rules", policy.rules) { $0.successRule($1, completions) }
   }
 
-  private mutating func successRule(_ rule: JSONObject, _ completions: Int64) {
-    let indexes = rule["succeededIndexes"]?.string
-    let count = rule["succeededCount"]?.int64
+  private mutating func successRule(_ rule: BatchV1.SuccessPolicyRule, _ completions: Int64) {
+    let indexes = rule.succeededIndexes
+    let count = rule.succeededCount
     if indexes == nil, count == nil {
       required(nil, "at least one of succeededCount or succeededIndexes must be specified")
     }
@@ -177,7 +179,7 @@ extension Validator {
       }
     }
     guard let count else { return }
-    nonnegative("succeededCount", of: rule)
+    nonnegative("succeededCount", count)
     if count > completions {
       invalid(
         "succeededCount", count,
@@ -194,18 +196,18 @@ extension Validator {
   // MARK: - Updates
 
   /// A Job's policies are immutable.
-  mutating func jobPoliciesUpdate(_ spec: JSONObject, replacing old: JSONObject) {
+  mutating func jobPoliciesUpdate(_ spec: BatchV1.JobSpec, replacing old: BatchV1.JobSpec) {
     let types = [
       ("podFailurePolicy", "batch.PodFailurePolicy"), ("backoffLimitPerIndex", ""),
       ("managedBy", ""), ("successPolicy", "batch.SuccessPolicy"),
     ]
-    for (field, type) in types where spec[field] != old[field] {
+    for (field, type) in types where spec.json[field] != old.json[field] {
       let value: String
-      switch spec[field] {
+      switch spec.json[field] {
       case nil, .null: value = "null"
       case .string(let text): value = GoText.quoted(text)
       case .object(let object): value = GoText.structure(type, .object(object))
-      case .bool, .number, .array: value = spec[field]?.text() ?? "null"
+      case .bool, .number, .array: value = spec.json[field]?.text() ?? "null"
       }
       report(.invalid, field, value: value, "field is immutable")
     }

@@ -3,39 +3,31 @@ import Objects
 
 /// Checks that several kinds share.
 extension Validator {
-  mutating func atMost(_ limit: Int, _ count: Int) {
-    if count > limit { report(.tooMany, value: String(count), "must have at most \(limit) items") }
-  }
-
   /// Returns whether the list is short enough.
   @discardableResult
-  mutating func atMost(_ limit: Int, _ field: String, of parent: JSONObject) -> Bool {
-    let count = parent[field]?.array?.count ?? 0
-    within(field) { $0.atMost(limit, count) }
-    return count <= limit
+  mutating func atMost(_ limit: Int, _ field: String, _ count: Int) -> Bool {
+    if count <= limit { return true }
+    report(.tooMany, field, value: String(count), "must have at most \(limit) items")
+    return false
   }
 
   /// Checks a list whose elements have unique DNS labels as names.
-  mutating func namedList(
-    _ field: String, of parent: JSONObject, atMost limit: Int,
-    _ body: (inout Validator, JSONObject) -> Void
+  mutating func namedList<View: ObjectView>(
+    _ field: String, _ elements: [View], atMost limit: Int, _ body: (inout Validator, View) -> Void
   ) {
-    guard atMost(limit, field, of: parent) else { return }
+    guard atMost(limit, field, elements.count) else { return }
     var names: Set<String> = []
-    each(field, of: parent) { validator, element, _ in
-      let name = element["name"]?.string ?? ""
+    each(field, elements) { validator, element in
+      let name = element.json["name"]?.string ?? ""
       validator.invalid("name", name, NameSyntax.validateLabel(name))
       body(&validator, element)
       if !names.insert(name).inserted { validator.duplicate(nil, name) }
     }
   }
 
-  mutating func requiredLabel(_ name: String, _ field: String = "name") {
-    if name.isEmpty {
-      required(field)
-    } else {
-      invalid(field, name, NameSyntax.validateLabel(name))
-    }
+  /// Requires a name that `syntax` accepts.
+  mutating func requiredName(_ field: String, _ name: String, _ syntax: (String) -> [String]) {
+    if name.isEmpty { required(field) } else { invalid(field, name, syntax(name)) }
   }
 
   mutating func requiredTexts(_ fields: [String], of parent: JSONObject) {
@@ -53,7 +45,7 @@ extension Validator {
 
   /// Checks a reference to an object by API group, kind and name.
   mutating func typedReference(_ reference: JSONObject) {
-    subdomain("apiGroup", of: reference)
+    subdomain("apiGroup", reference["apiGroup"]?.string)
     requiredTexts(["kind", "name"], of: reference)
   }
 

@@ -5,26 +5,25 @@ import Objects
 /// Validates ObjectMeta (apimachinery api/validation).
 extension Validator {
   mutating func metadata(of object: JSONObject, kind: Kind, _ rules: KindRules) {
-    let meta = object["metadata"]?.object ?? JSONObject()
+    let meta = AnyKind.Object(object).metadata
     within("metadata") { validator in
       validator.names(meta, kind, rules)
-      validator.nonnegative("generation", of: meta)
-      validator.labels("labels", of: meta)
-      validator.annotations(of: meta)
+      validator.nonnegative("generation", meta.generation)
+      validator.labels("labels", meta.labels)
+      validator.annotations(meta.annotations)
       validator.owners(of: meta)
       validator.finalizers(
-        of: meta, needDomains: !kind.isCustom && kind != .customResourceDefinition)
+        meta.finalizers, needDomains: !kind.isCustom && kind != .customResourceDefinition)
     }
   }
 
-  private mutating func names(_ meta: JSONObject, _ kind: Kind, _ rules: KindRules) {
-    let name = meta["name"]?.string ?? ""
-    if name.isEmpty {
+  private mutating func names(_ meta: MetaV1.ObjectMeta, _ kind: Kind, _ rules: KindRules) {
+    if meta.name.isEmpty {
       required("name", "name or generateName is required")
     } else {
-      invalid("name", name, rules.name(name))
+      invalid("name", meta.name, rules.name(meta.name))
     }
-    let namespace = meta["namespace"]?.string ?? ""
+    let namespace = meta.namespace
     switch (kind.isNamespaced, namespace.isEmpty) {
     case (true, true): required("namespace")
     case (true, false): invalid("namespace", namespace, NameSyntax.validateLabel(namespace))
@@ -34,9 +33,8 @@ extension Validator {
   }
 
   /// Validates a map of labels. Errors have the path of the map, not of the entry.
-  mutating func labels(_ field: String, of parent: JSONObject) {
-    guard case .object(let labels)? = parent[field] else { return }
-    for member in labels.members {
+  mutating func labels(_ field: String, _ labels: StringMap) {
+    for member in labels.json.members {
       invalid(field, member.name, NameSyntax.validateQualifiedName(member.name))
       guard let value = member.value.string else { continue }
       invalid(field, value, NameSyntax.validateLabelValue(value))
@@ -45,10 +43,9 @@ extension Validator {
 
   private static let annotationBytesMax = 256 << 10
 
-  mutating func annotations(of meta: JSONObject) {
-    guard case .object(let annotations)? = meta["annotations"] else { return }
+  mutating func annotations(_ annotations: StringMap) {
     var bytes = 0
-    for member in annotations.members {
+    for member in annotations.json.members {
       invalid(
         "annotations", member.name, NameSyntax.validateQualifiedName(member.name.lowercased()))
       bytes += member.name.utf8.count + (member.value.string?.utf8.count ?? 0)
@@ -59,34 +56,31 @@ extension Validator {
   }
 
   /// Validates the owner references. Errors have the path of the list, not of the element.
-  private mutating func owners(of meta: JSONObject) {
-    guard case .array(let owners)? = meta["ownerReferences"] else { return }
-    var controllers: [JSONValue] = []
+  private mutating func owners(of meta: MetaV1.ObjectMeta) {
+    let owners = meta.ownerReferences
     within("ownerReferences") { validator in
       for owner in owners {
-        let version = owner["apiVersion"]?.string ?? ""
+        let version = owner.apiVersion
         if version.isEmpty {
           validator.invalid("apiVersion", version, "version must not be empty")
         }
-        for field in ["kind", "name", "uid"] where (owner[field]?.string ?? "").isEmpty {
+        for field in ["kind", "name", "uid"] where (owner.json[field]?.string ?? "").isEmpty {
           validator.invalid(field, "", "\(field) must not be empty")
         }
-        if version == "v1", owner["kind"]?.string == "Event" {
+        if version == "v1", owner.kind == "Event" {
           validator.report(
-            .invalid, value: GoText.structure("v1.OwnerReference", owner),
+            .invalid, value: GoText.structure("v1.OwnerReference", owner.value),
             "\(version), Kind=Event is disallowed from being an owner")
         }
-        if owner["controller"]?.bool == true { controllers.append(owner) }
       }
     }
+    let controllers = owners.filter { $0.controller == true }
     guard controllers.count > 1 else { return }
-    let found = controllers.prefix(2).map {
-      "\($0["kind"]?.string ?? "")/\($0["name"]?.string ?? "")"
-    }
+    let found = controllers.prefix(2).map { "\($0.kind)/\($0.name)" }
     report(
       .invalid, "ownerReferences",
       value: "[]v1.OwnerReference{"
-        + owners.map { $0.text() }.joined(separator: ", ") + "}",
+        + owners.map { $0.value.text() }.joined(separator: ", ") + "}",
       "Only one reference can have Controller set to true. Found \"true\" in references for "
         + found.joined(separator: " and "))
   }
@@ -95,9 +89,7 @@ extension Validator {
 
   /// `needDomains` is false for custom objects, which only get a warning, and for CRDs, whose own
   /// finalizer has no domain.
-  private mutating func finalizers(of meta: JSONObject, needDomains: Bool) {
-    guard case .array(let elements)? = meta["finalizers"] else { return }
-    let finalizers = elements.compactMap(\.string)
+  private mutating func finalizers(_ finalizers: [String], needDomains: Bool) {
     for (position, finalizer) in finalizers.enumerated() {
       invalid("finalizers", finalizer, NameSyntax.validateQualifiedName(finalizer))
       if needDomains, !finalizer.utf8.contains(UInt8(ascii: "/")),
@@ -118,10 +110,10 @@ extension Validator {
   /// Validates a metadata update (ValidateObjectMetaUpdate). System-managed fields have already
   /// been restored to their old values.
   mutating func metadataUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    guard old["metadata"]?["deletionTimestamp"]?.string != nil else { return }
-    let before = Set((old["metadata"]?["finalizers"]?.array ?? []).compactMap(\.string))
-    let added = (object["metadata"]?["finalizers"]?.array ?? [])
-      .compactMap(\.string).filter { !before.contains($0) }
+    let meta = AnyKind.Object(old).metadata
+    guard meta.json["deletionTimestamp"]?.string != nil else { return }
+    let before = Set(meta.finalizers)
+    let added = AnyKind.Object(object).metadata.finalizers.filter { !before.contains($0) }
     guard !added.isEmpty else { return }
     within("metadata") { validator in
       // In Kubernetes, both the registry and the kind's own validation report this error.

@@ -7,8 +7,9 @@ extension Validator {
   static let ingressClassKey = "kubernetes.io/ingress.class"
 
   mutating func newIngress(_ object: JSONObject) {
-    guard let annotation = object["metadata"]?["annotations"]?[Self.ingressClassKey]?.string,
-      let name = object["spec"]?["ingressClassName"]?.string, name != annotation
+    let ingress = NetworkingV1.Ingress(object)
+    guard let annotation = ingress.metadata.annotations[Self.ingressClassKey],
+      let name = ingress.spec.ingressClassName, name != annotation
     else { return }
     invalid(
       "annotations.\(Self.ingressClassKey)", annotation,
@@ -16,24 +17,22 @@ extension Validator {
   }
 
   mutating func ingress(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
-    if (spec["rules"]?.array ?? []).isEmpty, spec["defaultBackend"]?.object == nil {
+    let spec = NetworkingV1.Ingress(object).spec
+    if spec.rules.isEmpty, spec.defaultBackend == nil {
       report(
         .invalid, "spec", value: "[]networking.IngressRule(nil)",
         "either `defaultBackend` or `rules` must be specified")
     }
     within("spec") { validator in
-      validator.ifObject("defaultBackend", of: spec) { $0.backend($1) }
-      validator.each("tls", of: spec) { validator, tls, _ in
-        validator.eachString("hosts", of: tls) { validator, host in
+      validator.ifObject("defaultBackend", spec.defaultBackend) { $0.backend($1) }
+      validator.each("tls", spec.tls) { validator, tls in
+        validator.each("hosts", tls.hosts) { validator, host in
           validator.invalid(nil, host, Self.hostErrors(host))
         }
-        if let name = tls["secretName"]?.string, !name.isEmpty {
-          validator.subdomain("secretName", of: tls)
-        }
+        if !tls.secretName.isEmpty { validator.subdomain("secretName", tls.secretName) }
       }
-      validator.each("rules", of: spec) { validator, rule, _ in validator.ingressRule(rule) }
-      validator.subdomain("ingressClassName", of: spec)
+      validator.each("rules", spec.rules) { $0.ingressRule($1) }
+      validator.subdomain("ingressClassName", spec.ingressClassName)
     }
   }
 
@@ -42,24 +41,24 @@ extension Validator {
       ? NameSyntax.validateWildcard(host) : NameSyntax.validateSubdomain(host)
   }
 
-  private mutating func ingressRule(_ rule: JSONObject) {
-    if let host = rule["host"]?.string, !host.isEmpty {
-      if AddressSyntax.isAddress(host) {
-        invalid("host", host, "must be a DNS name, not an IP address")
+  private mutating func ingressRule(_ rule: NetworkingV1.IngressRule) {
+    if !rule.host.isEmpty {
+      if AddressSyntax.isAddress(rule.host) {
+        invalid("host", rule.host, "must be a DNS name, not an IP address")
       }
-      invalid("host", host, Self.hostErrors(host))
+      invalid("host", rule.host, Self.hostErrors(rule.host))
     }
-    ifObject("http", of: rule) { validator, http in
-      if (http["paths"]?.array ?? []).isEmpty { validator.required("paths") }
-      validator.each("paths", of: http) { validator, path, _ in validator.ingressPath(path) }
+    ifObject("http", rule.http) { validator, http in
+      if http.paths.isEmpty { validator.required("paths") }
+      validator.each("paths", http.paths) { $0.ingressPath($1) }
     }
   }
 
-  private mutating func ingressPath(_ path: JSONObject) {
-    guard let type = path["pathType"]?.string else {
+  private mutating func ingressPath(_ path: NetworkingV1.HTTPIngressPath) {
+    guard let type = path.pathType else {
       return required("pathType", "pathType must be specified")
     }
-    let text = path["path"]?.string ?? ""
+    let text = path.path
     switch type {
     case "Exact", "Prefix":
       if !text.hasPrefix(bytes: "/") { invalid("path", text, "must be an absolute path") }
@@ -75,24 +74,19 @@ extension Validator {
       }
     default: unsupported("pathType", type, ["Exact", "ImplementationSpecific", "Prefix"])
     }
-    within("backend") { $0.backend(path["backend"]?.object ?? JSONObject()) }
+    within("backend") { $0.backend(path.backend) }
   }
 
-  private mutating func backend(_ backend: JSONObject) {
-    let service = backend["service"]?.object
-    if let resource = backend["resource"]?.object {
+  private mutating func backend(_ backend: NetworkingV1.IngressBackend) {
+    let service = backend.service
+    if let resource = backend.resource {
       if service != nil { invalid(nil, "", "cannot set both resource and service backends") }
-      return within("resource") { $0.typedReference(resource) }
+      return within("resource") { $0.typedReference(resource.json) }
     }
     guard let service else { return invalid(nil, "", "resource or service backend is required") }
-    let name = service["name"]?.string ?? ""
-    if name.isEmpty {
-      required("service.name")
-    } else {
-      invalid("service.name", name, NameSyntax.validateLabel(name))
-    }
-    let portName = service["port"]?["name"]?.string ?? ""
-    let number = service["port"]?["number"]?.int64 ?? 0
+    requiredName("service.name", service.name, NameSyntax.validateLabel)
+    let portName = service.port.name
+    let number = service.port.number
     switch (portName.isEmpty, number == 0) {
     case (false, false): invalid(nil, "", "cannot set both port name & port number")
     case (true, true): required(nil, "port name or number is required")
@@ -141,45 +135,50 @@ extension Validator {
   // MARK: - Network policies
 
   mutating func networkPolicy(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
+    let spec = NetworkingV1.NetworkPolicy(object).spec
     within("spec") { validator in
-      validator.ifObject("podSelector", of: spec) { $0.labelSelector($1) }
-      for (list, peers) in [("ingress", "from"), ("egress", "to")] {
-        validator.policySize(list, of: spec, peers: peers)
-        validator.each(list, of: spec) { validator, rule, _ in
-          validator.each("ports", of: rule) { validator, port, _ in validator.policyPort(port) }
-          validator.each(peers, of: rule) { validator, peer, _ in validator.policyPeer(peer) }
-        }
-      }
-      let types = (spec["policyTypes"]?.array ?? []).compactMap(\.string)
+      validator.within("podSelector") { $0.labelSelector(spec.podSelector) }
+      validator.policyRules("ingress", spec.ingress.map { ($0.ports, $0.from) }, peers: "from")
+      validator.policyRules("egress", spec.egress.map { ($0.ports, $0.to) }, peers: "to")
+      let types = spec.policyTypes
       if types.count > 2 {
         return validator.report(
           .invalid, "policyTypes",
           value: "[]networking.PolicyType{\(types.map(GoText.quoted).joined(separator: ", "))}",
           "may not specify more than two policyTypes")
       }
-      validator.eachString("policyTypes", of: spec) { validator, type in
+      validator.each("policyTypes", spec.policyTypes) { validator, type in
         let supported = ["Ingress", "Egress"]
         if !supported.contains(type) { validator.unsupported(nil, type, supported) }
       }
     }
   }
 
-  /// Each selector and port name is an nftables set, and the kernel creates sets in quadratic time.
-  private mutating func policySize(_ list: String, of spec: JSONObject, peers: String) {
-    let (rules, setsMax) = (spec[list]?.array ?? [], 1024)
-    let selectors = rules.flatMap { $0[peers]?.array ?? [] }.count { $0["ipBlock"] == nil }
-    let names = Set(rules.flatMap { $0["ports"]?.array ?? [] }.compactMap { $0["port"]?.string })
-    guard selectors + names.count > setsMax else { return }
-    report(
-      .tooMany, list, value: String(selectors + names.count),
-      "must have at most \(setsMax) named ports and peers with selectors in total")
+  private mutating func policyRules(
+    _ list: String,
+    _ rules: [(ports: [NetworkingV1.NetworkPolicyPort], peers: [NetworkingV1.NetworkPolicyPeer])],
+    peers field: String
+  ) {
+    // Each selector and port name is an nftables set, and the kernel creates sets in quadratic
+    // time.
+    let setsMax = 1024
+    let selectors = rules.flatMap(\.peers).count { $0.ipBlock == nil }
+    let names = Set(rules.flatMap(\.ports).compactMap { $0.json["port"]?.string })
+    if selectors + names.count > setsMax {
+      report(
+        .tooMany, list, value: String(selectors + names.count),
+        "must have at most \(setsMax) named ports and peers with selectors in total")
+    }
+    each(list, rules) { validator, rule in
+      validator.each("ports", rule.ports) { $0.policyPort($1) }
+      validator.each(field, rule.peers) { $0.policyPeer($1) }
+    }
   }
 
-  private mutating func policyPort(_ port: JSONObject) {
-    oneOf(["TCP", "UDP", "SCTP"], "protocol", of: port)
-    let end = port["endPort"]?.int64
-    switch IntOrString(json: port["port"]) {
+  private mutating func policyPort(_ port: NetworkingV1.NetworkPolicyPort) {
+    oneOf(["TCP", "UDP", "SCTP"], "protocol", port.protocol)
+    let end = port.endPort
+    switch port.port {
     case .int(let number):
       portNumber("port", Int64(number))
       guard let end else { return }
@@ -199,23 +198,23 @@ extension Validator {
     }
   }
 
-  private mutating func policyPeer(_ peer: JSONObject) {
-    let block = peer["ipBlock"]?.object
-    let selectors = ["podSelector", "namespaceSelector"].filter { peer[$0]?.object != nil }
-    for field in selectors { ifObject(field, of: peer) { $0.labelSelector($1) } }
-    if block != nil { ifObject("ipBlock", of: peer) { $0.addressBlock($1) } }
-    if selectors.isEmpty, block == nil {
+  private mutating func policyPeer(_ peer: NetworkingV1.NetworkPolicyPeer) {
+    ifObject("podSelector", peer.podSelector) { $0.labelSelector($1) }
+    ifObject("namespaceSelector", peer.namespaceSelector) { $0.labelSelector($1) }
+    ifObject("ipBlock", peer.ipBlock) { $0.addressBlock($1) }
+    let hasSelector = peer.podSelector != nil || peer.namespaceSelector != nil
+    if !hasSelector, peer.ipBlock == nil {
       required(nil, "must specify a peer")
-    } else if !selectors.isEmpty, block != nil {
+    } else if hasSelector, peer.ipBlock != nil {
       forbidden(nil, "may not specify both ipBlock and another peer")
     }
   }
 
-  private mutating func addressBlock(_ block: JSONObject) {
-    let text = block["cidr"]?.string ?? ""
+  private mutating func addressBlock(_ block: NetworkingV1.IPBlock) {
+    let text = block.cidr
     if text.isEmpty { return required("cidr") }
     guard let network = NetworkLiteral(text) else { return invalidNetwork(text, "cidr") }
-    eachString("except", of: block) { validator, text in
+    each("except", block.except) { validator, text in
       guard let except = NetworkLiteral(text) else { return validator.invalidNetwork(text) }
       if !network.contains(except.base) || network.length >= except.length {
         validator.invalid(nil, text, "must be a strict subset of `cidr`")

@@ -6,11 +6,11 @@ import Objects
 extension Validator {
   private static let profileTypes = ["Localhost", "RuntimeDefault", "Unconfined"]
 
-  mutating func profiles(of context: JSONObject) {
-    ifObject("seccompProfile", of: context) { validator, profile in
-      validator.profileType(profile, "seccompProfile")
-      let path = profile["localhostProfile"]?.string
-      if profile["type"]?.string == "Localhost" {
+  mutating func profiles(_ seccomp: CoreV1.SeccompProfile?, _ appArmor: CoreV1.AppArmorProfile?) {
+    ifObject("seccompProfile", seccomp) { validator, profile in
+      validator.profileType(profile.type, "seccompProfile")
+      let path = profile.localhostProfile
+      if profile.type == "Localhost" {
         if let path {
           validator.descendingPath("localhostProfile", path)
         } else {
@@ -21,10 +21,10 @@ extension Validator {
           "localhostProfile", path, "can only be set when seccomp type is Localhost")
       }
     }
-    ifObject("appArmorProfile", of: context) { validator, profile in
-      validator.profileType(profile, "appArmorProfile")
-      let name = profile["localhostProfile"]?.string
-      switch profile["type"]?.string ?? "" {
+    ifObject("appArmorProfile", appArmor) { validator, profile in
+      validator.profileType(profile.type, "appArmorProfile")
+      let name = profile.localhostProfile
+      switch profile.type {
       case "Localhost":
         let trimmed = (name ?? "").trimmingSpaces
         if trimmed.isEmpty {
@@ -42,22 +42,22 @@ extension Validator {
     }
   }
 
-  private mutating func profileType(_ profile: JSONObject, _ field: String) {
-    if (profile["type"]?.string ?? "").isEmpty {
+  private mutating func profileType(_ type: String, _ field: String) {
+    if type.isEmpty {
       required("type", "type is required when \(field) is set")
     } else {
-      oneOf(Self.profileTypes, "type", of: profile)
+      oneOf(Self.profileTypes, "type", type)
     }
   }
 
   /// Validates the security context fields that only pods have.
-  mutating func podOnlySecurity(_ context: JSONObject) {
-    oneOf(["Always", "OnRootMismatch"], "fsGroupChangePolicy", of: context)
-    oneOf(["Merge", "Strict"], "supplementalGroupsPolicy", of: context)
-    oneOf(["Recursive"], "seLinuxChangePolicy", of: context)
+  mutating func podOnlySecurity(_ context: CoreV1.PodSecurityContext) {
+    oneOf(["Always", "OnRootMismatch"], "fsGroupChangePolicy", context.fsGroupChangePolicy)
+    oneOf(["Merge", "Strict"], "supplementalGroupsPolicy", context.supplementalGroupsPolicy)
+    oneOf(["Recursive"], "seLinuxChangePolicy", context.seLinuxChangePolicy)
     var names: Set<String> = []
-    each("sysctls", of: context) { validator, sysctl, _ in
-      let name = sysctl["name"]?.string ?? ""
+    each("sysctls", context.sysctls) { validator, sysctl in
+      let name = sysctl.name
       if name.isEmpty {
         validator.required("name")
       } else if !SysctlSyntax.isName(name) {
@@ -71,8 +71,8 @@ extension Validator {
     }
   }
 
-  mutating func hostNamespaces(of spec: JSONObject) {
-    guard spec["shareProcessNamespace"]?.bool == true, spec["hostPID"]?.bool == true else { return }
+  mutating func hostNamespaces(of spec: CoreV1.PodSpec) {
+    guard spec.shareProcessNamespace == true, spec.hostPID else { return }
     // Kubernetes' internal type has this field in the security context.
     report(
       .invalid, "securityContext.shareProcessNamespace", value: "true",
@@ -80,17 +80,18 @@ extension Validator {
   }
 
   /// Checks the settings that need a user namespace, and those that exclude one.
-  mutating func hostUsers(of spec: JSONObject) {
-    guard spec["hostUsers"]?.bool == false else {
-      for list in ["containers", "initContainers", "ephemeralContainers"] {
-        each(list, of: spec) { validator, container, _ in
-          guard container["securityContext"]?["procMount"] == "Unmasked" else { return }
+  mutating func hostUsers(of spec: CoreV1.PodSpec) {
+    guard spec.hostUsers == false else {
+      let ephemeral = spec.ephemeralContainers.map { CoreV1.Container($0.json) }
+      for (list, containers) in spec.containerLists + [("ephemeralContainers", ephemeral)] {
+        each(list, containers) { validator, container in
+          guard container.securityContext?.procMount == "Unmasked" else { return }
           validator.invalid("securityContext.procMount", "Unmasked", "needs `hostUsers: false`")
         }
       }
       return
     }
-    for field in ["hostNetwork", "hostPID", "hostIPC"] where spec[field]?.bool == true {
+    for field in ["hostNetwork", "hostPID", "hostIPC"] where spec.json[field]?.bool == true {
       forbidden(field, "when hostUsers is false")
     }
   }
@@ -108,20 +109,20 @@ extension Validator {
   ]
 
   /// Rejects Linux-only settings in a Windows pod (validateWindows).
-  private mutating func windows(_ spec: JSONObject) {
+  private mutating func windows(_ spec: CoreV1.PodSpec) {
     // For these two fields, Kubernetes distinguishes false from unset.
-    for field in ["hostUsers", "shareProcessNamespace"] where spec[field]?.bool != nil {
+    for field in ["hostUsers", "shareProcessNamespace"] where spec.json[field]?.bool != nil {
       forbidden(field, Self.notForWindows)
     }
-    for field in ["hostPID", "hostIPC"] where spec[field]?.bool == true {
+    for field in ["hostPID", "hostIPC"] where spec.json[field]?.bool == true {
       forbidden(field, Self.notForWindows)
     }
-    for field in Self.linuxPodSecurity where spec["securityContext"]?[field]?.isNull == false {
+    for field in Self.linuxPodSecurity where spec.securityContext?.json[field]?.isNull == false {
       forbidden("securityContext.\(field)", Self.notForWindows)
     }
-    for list in ["initContainers", "containers"] {
-      each(list, of: spec) { validator, container, _ in
-        let context = container["securityContext"]
+    for (list, containers) in spec.containerLists.reversed() {
+      each(list, containers) { validator, container in
+        let context = container.securityContext?.json
         for field in Self.linuxContainerSecurity where context?[field]?.isNull == false {
           validator.forbidden("securityContext.\(field)", Self.notForWindows)
         }
@@ -129,9 +130,9 @@ extension Validator {
     }
   }
 
-  mutating func operatingSystem(of spec: JSONObject) {
-    guard let system = spec["os"]?.object else { return }
-    let name = system["name"]?.string ?? ""
+  mutating func operatingSystem(of spec: CoreV1.PodSpec) {
+    guard let system = spec.os else { return }
+    let name = system.name
     let supported = ["linux", "windows"]
     if name.isEmpty {
       required("os.name", "cannot be empty")
@@ -143,22 +144,13 @@ extension Validator {
   }
 
   /// Validates `resizePolicy`. Kubernetes reports the path of the list, not of the element.
-  mutating func resizePolicy(of container: JSONObject) {
+  mutating func resizePolicy(of container: CoreV1.Container) {
     var names: Set<String> = []
-    for (position, policy) in (container["resizePolicy"]?.array ?? []).enumerated() {
-      let name = policy["resourceName"]?.string ?? ""
+    for (position, policy) in container.resizePolicy.enumerated() {
+      let name = policy.resourceName
       if !names.insert(name).inserted { duplicate("resizePolicy[\(position)]", name) }
-      requiredValue(name, ["cpu", "memory"], "resizePolicy")
-      requiredValue(
-        policy["restartPolicy"]?.string ?? "", ["NotRequired", "RestartContainer"], "resizePolicy")
-    }
-  }
-
-  private mutating func requiredValue(_ text: String, _ supported: [String], _ field: String) {
-    if text.isEmpty {
-      required(field)
-    } else if !supported.contains(text) {
-      unsupported(field, text, supported)
+      requiredOneOf(["cpu", "memory"], "resizePolicy", name)
+      requiredOneOf(["NotRequired", "RestartContainer"], "resizePolicy", policy.restartPolicy)
     }
   }
 }

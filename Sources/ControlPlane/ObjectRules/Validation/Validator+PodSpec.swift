@@ -8,75 +8,73 @@ extension Validator {
   private static let dnsPolicies = ["ClusterFirstWithHostNet", "ClusterFirst", "Default", "None"]
 
   /// `isTemplate` is true for the spec of a pod template.
-  mutating func podSpec(_ spec: JSONObject, isTemplate: Bool) {
+  mutating func podSpec(_ spec: CoreV1.PodSpec, isTemplate: Bool) {
     let volumes = self.volumes(of: spec)
     containers(of: spec, volumes: volumes)
     sleepActions(of: spec)
-    requiredOneOf(Self.restartPolicies, "restartPolicy", of: spec)
-    requiredOneOf(Self.dnsPolicies, "dnsPolicy", of: spec)
-    labels("nodeSelector", of: spec)
-    if spec["hostNetwork"]?.bool == true { hostPortsMatch(of: spec, isTemplate: isTemplate) }
+    requiredOneOf(Self.restartPolicies, "restartPolicy", spec.restartPolicy)
+    requiredOneOf(Self.dnsPolicies, "dnsPolicy", spec.dnsPolicy)
+    labels("nodeSelector", spec.nodeSelector)
+    if spec.hostNetwork { hostPortsMatch(of: spec, isTemplate: isTemplate) }
     podSecurityContext(of: spec)
     hostUsers(of: spec)
-    ifObject("affinity", of: spec) { $0.affinity($1) }
+    ifObject("affinity", spec.affinity) { $0.affinity($1) }
     dnsConfig(of: spec)
-    each("readinessGates", of: spec) { validator, gate, _ in
-      validator.labelName("conditionType", of: gate)
+    each("readinessGates", spec.readinessGates) { validator, gate in
+      validator.labelName("conditionType", gate.conditionType)
     }
     schedulingGates(of: spec)
     topologySpread(spec)
     podNames(of: spec)
     hostnameOverride(of: spec)
     resourceClaims(of: spec)
-    if let deadline = spec["activeDeadlineSeconds"]?.int64,
-      !(1...Int64(Int32.max)).contains(deadline)
-    {
+    if let deadline = spec.activeDeadlineSeconds, !(1...Int64(Int32.max)).contains(deadline) {
       invalid(
         "activeDeadlineSeconds", deadline, "must be between 1 and 2147483647, inclusive")
     }
-    tolerations(of: spec)
-    each("hostAliases", of: spec) { validator, alias, _ in
-      validator.address("ip", of: alias)
-      validator.eachString("hostnames", of: alias) {
+    tolerations(spec.tolerations)
+    each("hostAliases", spec.hostAliases) { validator, alias in
+      if !AddressSyntax.isAddress(alias.ip) { validator.invalidAddress(alias.ip, "ip") }
+      validator.each("hostnames", alias.hostnames) {
         $0.invalid(nil, $1, NameSyntax.validateSubdomain($1))
       }
     }
-    oneOf(["Never", "PreemptLowerPriority"], "preemptionPolicy", of: spec)
-    overhead("overhead", of: spec)
-    ifObject("resources", of: spec) { $0.podResources($1, of: spec) }
+    oneOf(["Never", "PreemptLowerPriority"], "preemptionPolicy", spec.preemptionPolicy)
+    overhead("overhead", of: spec.json)
+    ifObject("resources", spec.resources) { $0.podResources($1, of: spec) }
     operatingSystem(of: spec)
   }
 
   /// Validates the names of referenced nodes, accounts and classes, and the pod's hostname.
-  private mutating func podNames(of spec: JSONObject) {
+  private mutating func podNames(of spec: CoreV1.PodSpec) {
     let subdomains = [
       "serviceAccountName", "nodeName", "priorityClassName", "runtimeClassName",
     ]
     for field in subdomains {
-      guard let name = spec[field]?.string, !name.isEmpty else { continue }
+      guard let name = spec.json[field]?.string, !name.isEmpty else { continue }
       invalid(field, name, NameSyntax.validateSubdomain(name))
     }
     for field in ["hostname", "subdomain"] {
-      guard let name = spec[field]?.string, !name.isEmpty else { continue }
+      guard let name = spec.json[field]?.string, !name.isEmpty else { continue }
       invalid(field, name, NameSyntax.validateLabel(name))
     }
   }
 
-  private mutating func hostnameOverride(of spec: JSONObject) {
+  private mutating func hostnameOverride(of spec: CoreV1.PodSpec) {
     let field = "hostnameOverride"
-    guard let name = spec[field]?.string else { return }
-    for other in ["setHostnameAsFQDN", "hostNetwork"] where spec[other] == true {
+    guard let name = spec.hostnameOverride else { return }
+    for other in ["setHostnameAsFQDN", "hostNetwork"] where spec.json[other] == true {
       forbidden(field, "may not be specified when \(other) is true")
     }
     if name.utf8.count > 64 { report(.tooLong, field, "may not be more than 64 bytes") }
     invalid(field, name, NameSyntax.validateSubdomain(name))
   }
 
-  private mutating func dnsConfig(of spec: JSONObject) {
-    let config = spec["dnsConfig"]?.object
-    if spec["dnsPolicy"]?.string == "None" {
+  private mutating func dnsConfig(of spec: CoreV1.PodSpec) {
+    let config = spec.dnsConfig
+    if spec.dnsPolicy == "None" {
       if let config {
-        if (config["nameservers"]?.array ?? []).isEmpty {
+        if config.nameservers.isEmpty {
           required(
             "dnsConfig.nameservers",
             "must provide at least one DNS nameserver when `dnsPolicy` is None")
@@ -87,78 +85,60 @@ extension Validator {
     }
     guard let config else { return }
     within("dnsConfig") { validator in
-      let servers = config["nameservers"]?.array ?? []
+      let servers = config.nameservers
       if servers.count > 3 {
         validator.report(
-          .invalid, "nameservers", value: GoText.list(servers.compactMap(\.string)),
+          .invalid, "nameservers", value: GoText.list(servers),
           "must not have more than 3 nameservers")
       }
-      validator.eachString("nameservers", of: config) { validator, text in
-        validator.address(text)
+      validator.each("nameservers", config.nameservers) { validator, text in
+        if !AddressSyntax.isAddress(text) { validator.invalidAddress(text) }
       }
-      validator.each("options", of: config) { validator, option, _ in
-        if (option["name"]?.string ?? "").isEmpty {
-          validator.required(nil, "must not be empty")
-        }
+      validator.each("options", config.options) { validator, option in
+        if option.name.isEmpty { validator.required(nil, "must not be empty") }
       }
     }
   }
 
-  private mutating func schedulingGates(of spec: JSONObject) {
+  private mutating func schedulingGates(of spec: CoreV1.PodSpec) {
     var seen: Set<String> = []
-    each("schedulingGates", of: spec) { validator, gate, _ in
-      let name = gate["name"]?.string ?? ""
-      validator.invalid(nil, name, NameSyntax.validateQualifiedName(name))
-      if !seen.insert(name).inserted { validator.duplicate(nil, name) }
+    each("schedulingGates", spec.schedulingGates) { validator, gate in
+      validator.invalid(nil, gate.name, NameSyntax.validateQualifiedName(gate.name))
+      if !seen.insert(gate.name).inserted { validator.duplicate(nil, gate.name) }
     }
   }
 
-  private mutating func podSecurityContext(of spec: JSONObject) {
-    ifObject("securityContext", of: spec) { validator, context in
-      for field in ["fsGroup", "runAsUser", "runAsGroup"] {
-        validator.userOrGroupID(field, of: context)
-      }
-      guard case .array(let groups)? = context["supplementalGroups"] else { return }
-      for (position, group) in groups.enumerated() {
-        guard let id = group.int64, !(0...Int64(Int32.max)).contains(id) else { continue }
-        validator.invalid("supplementalGroups[\(position)]", id, Self.idRange)
-      }
+  private mutating func podSecurityContext(of spec: CoreV1.PodSpec) {
+    ifObject("securityContext", spec.securityContext) { validator, context in
+      validator.userOrGroupID("fsGroup", context.fsGroup)
+      validator.userOrGroupID("runAsUser", context.runAsUser)
+      validator.userOrGroupID("runAsGroup", context.runAsGroup)
+      validator.each("supplementalGroups", context.supplementalGroups) { $0.userOrGroupID(nil, $1) }
     }
     hostNamespaces(of: spec)
-    ifObject("securityContext", of: spec) { validator, context in
+    ifObject("securityContext", spec.securityContext) { validator, context in
       validator.podOnlySecurity(context)
-      validator.profiles(of: context)
+      validator.profiles(context.seccompProfile, context.appArmorProfile)
     }
   }
 
-  private static let idRange = "must be between 0 and 2147483647, inclusive"
-
-  mutating func userOrGroupID(_ field: String, of parent: JSONObject) {
-    guard let id = parent[field]?.int64, !(0...Int64(Int32.max)).contains(id) else { return }
-    invalid(field, id, Self.idRange)
+  mutating func userOrGroupID(_ field: String?, _ id: Int64?) {
+    guard let id, !(0...Int64(Int32.max)).contains(id) else { return }
+    invalid(field, id, "must be between 0 and 2147483647, inclusive")
   }
 
   /// With `hostNetwork`, host ports must equal container ports. A template may leave them to the
   /// pod defaults (validatePodHostNetworkDeps).
-  private mutating func hostPortsMatch(of spec: JSONObject, isTemplate: Bool) {
-    each("containers", of: spec) { validator, container, _ in
-      validator.each("ports", of: container) { validator, port, _ in
-        let hostPort = port["hostPort"]?.int64 ?? 0
-        if hostPort == port["containerPort"]?.int64 ?? 0 || isTemplate && hostPort == 0 { return }
+  private mutating func hostPortsMatch(of spec: CoreV1.PodSpec, isTemplate: Bool) {
+    each("containers", spec.containers) { validator, container in
+      validator.each("ports", container.ports) { validator, port in
+        let hostPort = port.hostPort
+        if hostPort == port.containerPort || isTemplate && hostPort == 0 { return }
         validator.invalid(
           "hostPort", hostPort,
           "must \(isTemplate ? "be 0 or " : "")match `containerPort` when `hostNetwork` is true")
       }
     }
-  }
-
-  mutating func address(_ field: String, of parent: JSONObject) {
-    let text = parent[field]?.string ?? ""
-    within(field) { $0.address(text) }
-  }
-
-  private mutating func address(_ text: String) {
-    if !AddressSyntax.isAddress(text) { invalidAddress(text) }
   }
 
   /// Validates a map of resource names to non-negative quantities.
@@ -190,12 +170,12 @@ extension Validator {
   // MARK: - Pods
 
   mutating func pod(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
+    let spec = CoreV1.Pod(object).spec
     within("spec") { validator in
       validator.podSpec(spec, isTemplate: false)
       validator.trimmedImages(of: spec)
-      validator.each("volumes", of: spec) { validator, volume, _ in
-        guard let image = volume["image"]?.object, (image["reference"]?.string ?? "").isEmpty else {
+      validator.each("volumes", spec.volumes) { validator, volume in
+        guard let image = volume.image, (image["reference"]?.string ?? "").isEmpty else {
           return
         }
         validator.required("image.reference")
@@ -210,31 +190,22 @@ extension Validator {
   /// (GetDeletionCostFromPodAnnotations). A plus sign and leading zeros are rejected. An unchanged
   /// value is not checked.
   mutating func deletionCost(of object: JSONObject, replacing old: JSONObject? = nil) {
-    let former = old?["metadata"]?["annotations"]?[Self.deletionCost]
-    guard let text = object["metadata"]?["annotations"]?[Self.deletionCost]?.string,
-      former != .string(text)
+    let former = old.flatMap { CoreV1.Pod($0).metadata.annotations[Self.deletionCost] }
+    guard let text = CoreV1.Pod(object).metadata.annotations[Self.deletionCost], text != former
     else { return }
     let isPlain = text == "0" || text.first != "0" && text.first != "+"
     if Int32(text) != nil, isPlain { return }
-    within("metadata") { validator in
-      validator.within("annotations") { validator in
-        validator.within(key: Self.deletionCost) {
-          $0.invalid(nil, text, "must be a 32bit integer")
-        }
-      }
-    }
+    invalid("metadata.annotations[\(Self.deletionCost)]", text, "must be a 32bit integer")
   }
 
   /// Validates the additional rules for a new pod (ValidatePodCreate).
   mutating func newPod(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
+    let spec = CoreV1.Pod(object).spec
     within("spec") { validator in
-      if !(spec["ephemeralContainers"]?.array ?? []).isEmpty {
+      if !spec.ephemeralContainers.isEmpty {
         validator.forbidden("ephemeralContainers", "cannot be set on create")
       }
-      if !(spec["schedulingGates"]?.array ?? []).isEmpty,
-        !(spec["nodeName"]?.string ?? "").isEmpty
-      {
+      if !spec.schedulingGates.isEmpty, !spec.nodeName.isEmpty {
         validator.forbidden(
           "nodeName", "cannot be set until all schedulingGates have been cleared")
       }
@@ -242,15 +213,22 @@ extension Validator {
   }
 
   /// Rejects whitespace around image names. Templates are exempt for backward compatibility.
-  private mutating func trimmedImages(of spec: JSONObject) {
-    for list in ["containers", "initContainers"] {
-      each(list, of: spec) { validator, container, _ in
-        let image = container["image"]?.string ?? ""
+  private mutating func trimmedImages(of spec: CoreV1.PodSpec) {
+    for (list, containers) in spec.containerLists {
+      each(list, containers) { validator, container in
+        let image = container.image
         let isSpace = { (byte: UInt8?) in byte.map { $0 == 0x20 || (0x09...0x0D).contains($0) } }
         if isSpace(image.utf8.first) ?? false || isSpace(image.utf8.last) ?? false {
           validator.invalid("image", image, "must not have leading or trailing whitespace")
         }
       }
     }
+  }
+}
+
+extension CoreV1.PodSpec {
+  /// The containers and the init containers, each with the name of its field.
+  var containerLists: [(field: String, containers: [CoreV1.Container])] {
+    [("containers", containers), ("initContainers", initContainers)]
   }
 }

@@ -17,26 +17,26 @@ extension Validator {
     if object.without("metadata") == old.without("metadata") {
       deletionCost(of: object, replacing: old)
     }
-    guard let before = old["spec"]?.object, let after = object["spec"]?.object, before != after
-    else { return }
+    guard object["spec"] != nil, old["spec"] != nil else { return }
+    let (before, after) = (CoreV1.Pod(old).spec, CoreV1.Pod(object).spec)
+    guard before != after else { return }
     within("spec") { validator in
-      for list in ["containers", "initContainers"]
-      where before[list]?.array?.count ?? 0 != after[list]?.array?.count ?? 0 {
-        return validator.forbidden(list, "pod updates may not add or remove containers")
+      let lists = after.containerLists
+      for (new, old) in zip(lists, before.containerLists)
+      where new.containers.count != old.containers.count {
+        return validator.forbidden(new.field, "pod updates may not add or remove containers")
       }
       // The general pod validation also reports this; Kubernetes reports it twice.
-      for list in ["containers", "initContainers"] {
-        validator.each(list, of: after) { validator, container, _ in
-          if (container["image"]?.string ?? "").isEmpty { validator.required("image") }
-        }
+      for (list, containers) in lists {
+        validator.each(list, containers) { if $1.image.isEmpty { $0.required("image") } }
       }
       validator.deadlineUpdate(after, before)
       validator.tolerationsUpdate(after, before)
       var before = before
-      if !(before["schedulingGates"]?.array ?? []).isEmpty {
+      if !before.schedulingGates.isEmpty {
         validator.placementUpdate(after, before)
-        before["nodeSelector"] = after["nodeSelector"]
-        before["affinity"] = Self.withNodeAffinity(of: after, before)
+        before.json["nodeSelector"] = after.json["nodeSelector"]
+        before.affinity = Self.withNodeAffinity(of: after, before)
       }
       let changed = Self.changedFields(after, before)
       guard !changed.isEmpty else { return }
@@ -46,9 +46,9 @@ extension Validator {
     }
   }
 
-  private mutating func deadlineUpdate(_ after: JSONObject, _ before: JSONObject) {
-    guard let old = before["activeDeadlineSeconds"]?.int64 else { return }
-    guard let new = after["activeDeadlineSeconds"]?.int64 else {
+  private mutating func deadlineUpdate(_ after: CoreV1.PodSpec, _ before: CoreV1.PodSpec) {
+    guard let old = before.activeDeadlineSeconds else { return }
+    guard let new = after.activeDeadlineSeconds else {
       return report(
         .invalid, "activeDeadlineSeconds", value: "null",
         "must not update from a positive integer to nil value")
@@ -59,11 +59,10 @@ extension Validator {
   }
 
   /// Existing tolerations are immutable, except for `tolerationSeconds`.
-  private mutating func tolerationsUpdate(_ after: JSONObject, _ before: JSONObject) {
-    let current = Set(
-      (after["tolerations"]?.array ?? []).map { $0.object?.without("tolerationSeconds") })
-    for toleration in before["tolerations"]?.array ?? []
-    where !current.contains(toleration.object?.without("tolerationSeconds")) {
+  private mutating func tolerationsUpdate(_ after: CoreV1.PodSpec, _ before: CoreV1.PodSpec) {
+    let current = Set(after.tolerations.map { $0.json.without("tolerationSeconds") })
+    for toleration in before.tolerations
+    where !current.contains(toleration.json.without("tolerationSeconds")) {
       return forbidden(
         "tolerations", "existing toleration can not be modified except its tolerationSeconds")
     }
@@ -73,29 +72,30 @@ extension Validator {
 
   /// A gated pod may narrow its node selection (KEP 3838), by adding labels or adding requirements
   /// to each term.
-  private mutating func placementUpdate(_ after: JSONObject, _ before: JSONObject) {
-    let labels = before["nodeSelector"]?.object ?? JSONObject()
-    if labels.members.contains(where: { after["nodeSelector"]?[$0.name] != $0.value }) {
+  private mutating func placementUpdate(_ after: CoreV1.PodSpec, _ before: CoreV1.PodSpec) {
+    let labels = before.nodeSelector
+    if labels.json.members.contains(where: { after.nodeSelector.json[$0.name] != $0.value }) {
       report(
-        .invalid, "nodeSelector", value: GoText.map(after["nodeSelector"]),
+        .invalid, "nodeSelector", value: GoText.map(after.json["nodeSelector"]),
         "only additions to spec.nodeSelector are allowed (no mutations or deletions)")
     }
     let field = "requiredDuringSchedulingIgnoredDuringExecution"
-    func terms(_ spec: JSONObject) -> [JSONValue] {
-      spec["affinity"]?["nodeAffinity"]?[field]?["nodeSelectorTerms"]?.array ?? []
+    func terms(_ spec: CoreV1.PodSpec) -> [CoreV1.NodeSelectorTerm] {
+      spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms
+        ?? []
     }
     let (old, new) = (terms(before), terms(after))
     guard !old.isEmpty, old != new else { return }
     within("affinity.nodeAffinity.\(field).nodeSelectorTerms") { validator in
       guard old.count == new.count else {
         return validator.report(
-          .invalid, value: GoText.value(.array(new)),
+          .invalid, value: GoText.value(.array(new.map(\.value))),
           "no additions/deletions to non-empty NodeSelectorTerms list are allowed")
       }
       for (position, (old, new)) in zip(old, new).enumerated() where !Self.narrows(new, old) {
         validator.within(index: position) {
           $0.report(
-            .invalid, value: GoText.value(new),
+            .invalid, value: GoText.value(new.value),
             "only additions are allowed (no mutations or deletions)")
         }
       }
@@ -104,47 +104,48 @@ extension Validator {
 
   /// Whether the new term starts with the old term's requirements. An empty term matches nothing
   /// and must stay empty.
-  private static func narrows(_ new: JSONValue, _ old: JSONValue) -> Bool {
-    let lists = ["matchExpressions", "matchFields"]
-    if lists.allSatisfy({ (old[$0]?.array ?? []).isEmpty }) {
-      return lists.allSatisfy { (new[$0]?.array ?? []).isEmpty }
+  private static func narrows(_ new: CoreV1.NodeSelectorTerm, _ old: CoreV1.NodeSelectorTerm)
+    -> Bool
+  {
+    if old.matchExpressions.isEmpty, old.matchFields.isEmpty {
+      return new.matchExpressions.isEmpty && new.matchFields.isEmpty
     }
-    return lists.allSatisfy { (new[$0]?.array ?? []).starts(with: old[$0]?.array ?? []) }
+    return new.matchExpressions.starts(with: old.matchExpressions)
+      && new.matchFields.starts(with: old.matchFields)
   }
 
   /// Returns the old affinity with the new node affinity, or nil if the result is empty.
-  private static func withNodeAffinity(of after: JSONObject, _ before: JSONObject) -> JSONValue? {
-    var affinity = before["affinity"]?.object ?? JSONObject()
-    affinity["nodeAffinity"] = after["affinity"]?["nodeAffinity"]
-    return affinity.isEmpty && after["affinity"] == nil ? nil : .object(affinity)
+  private static func withNodeAffinity(of after: CoreV1.PodSpec, _ before: CoreV1.PodSpec) -> CoreV1
+    .Affinity?
+  {
+    var affinity = before.affinity ?? .empty
+    affinity.nodeAffinity = after.affinity?.nodeAffinity
+    return affinity.isEmpty && after.affinity == nil ? nil : affinity
   }
 
   /// Returns the fields that differ, ignoring the permitted changes.
-  private static func changedFields(_ after: JSONObject, _ before: JSONObject) -> [String] {
-    var munged = after
-    for field in ["activeDeadlineSeconds", "tolerations"] { munged[field] = before[field] }
-    if after["terminationGracePeriodSeconds"] == 1,
-      let old = before["terminationGracePeriodSeconds"]?.int64, old < 0
-    {
-      munged["terminationGracePeriodSeconds"] = before["terminationGracePeriodSeconds"]
+  private static func changedFields(_ after: CoreV1.PodSpec, _ before: CoreV1.PodSpec) -> [String] {
+    var munged = after.json
+    let former = before.json
+    var permitted = ["activeDeadlineSeconds", "tolerations"]
+    if after.terminationGracePeriodSeconds == 1, before.terminationGracePeriodSeconds ?? 0 < 0 {
+      permitted.append("terminationGracePeriodSeconds")
     }
-    for list in ["containers", "initContainers"] {
-      guard let oldContainers = before[list]?.array, let newContainers = munged[list]?.array else {
-        continue
-      }
+    let gates = Set(before.schedulingGates.map(\.json))
+    if after.schedulingGates.allSatisfy({ gates.contains($0.json) }) {
+      permitted.append("schedulingGates")
+    }
+    for field in permitted { munged[field] = former[field] }
+    for ((list, new), (_, old)) in zip(after.containerLists, before.containerLists)
+    where !new.isEmpty {
       munged[list] = .array(
-        zip(newContainers, oldContainers).map { new, old in
-          guard var container = new.object else { return new }
-          container["image"] = old["image"]
-          return .object(container)
+        zip(new, old).map { new, old in
+          var container = new
+          container.json["image"] = old.json["image"]
+          return container.value
         })
     }
-    let gates = Set(before["schedulingGates"]?.array ?? [])
-    if (after["schedulingGates"]?.array ?? []).allSatisfy(gates.contains) {
-      munged["schedulingGates"] = before["schedulingGates"]
-    }
-    var names = before.members.map(\.name)
-    names += munged.members.map(\.name).filter { before[$0] == nil }
-    return names.filter { munged[$0] != before[$0] }
+    let names = former.members.map(\.name) + munged.members.map(\.name).filter { former[$0] == nil }
+    return names.filter { munged[$0] != former[$0] }
   }
 }

@@ -75,24 +75,19 @@ extension Validator {
 
   mutating func matchConditions(_ conditions: MatchConditions) {
     var names: Set<String> = []
-    within("matchConditions") { validator in
-      validator.atMost(Limits.conditionsMax, conditions.conditions.count)
-      for (index, condition) in conditions.conditions.enumerated() {
-        validator.within(index: index) { validator in
-          validator.expression("expression", condition.expression, ifEmpty: "")
-          guard !condition.name.isEmpty else { return validator.required("name") }
-          validator.invalid(
-            "name", condition.name, NameSyntax.validateQualifiedName(condition.name))
-          if !names.insert(condition.name).inserted { validator.duplicate("name", condition.name) }
-        }
-      }
+    atMost(Limits.conditionsMax, "matchConditions", conditions.conditions.count)
+    each("matchConditions", conditions.conditions) { validator, condition in
+      validator.expression("expression", condition.expression, ifEmpty: "")
+      guard !condition.name.isEmpty else { return validator.required("name") }
+      validator.invalid("name", condition.name, NameSyntax.validateQualifiedName(condition.name))
+      if !names.insert(condition.name).inserted { validator.duplicate("name", condition.name) }
     }
   }
 
   private mutating func matchResources(_ resources: JSONObject) {
     oneOf(["Equivalent", "Exact"], "matchPolicy", of: resources)
     for field in ["namespaceSelector", "objectSelector"] {
-      ifObject(field, of: resources) { $0.labelSelector($1) }
+      ifObject(field, of: resources) { $0.labelSelector(.init($1)) }
     }
     for field in ["resourceRules", "excludeResourceRules"] {
       each(field, of: resources) { validator, rule, _ in validator.operationRule(rule) }
@@ -100,11 +95,10 @@ extension Validator {
   }
 
   private mutating func variable(_ variable: NamedExpression) {
-    let name = variable.name
-    if name.isEmpty {
+    if variable.name.isEmpty {
       required("name", "name is not specified")
-    } else if !Self.isIdentifier(name) {
-      invalid("name", name, "name is not a valid CEL identifier")
+    } else if !Self.isIdentifier(variable.name) {
+      invalid("name", variable.name, "name is not a valid CEL identifier")
     }
     expression("expression", variable.expression)
   }
@@ -124,9 +118,7 @@ extension Validator {
   }
 
   private mutating func auditAnnotations(of policy: Policy, _ spec: JSONObject) {
-    within("auditAnnotations") {
-      $0.atMost(Limits.auditAnnotationsMax, policy.auditAnnotations.count)
-    }
+    atMost(Limits.auditAnnotationsMax, "auditAnnotations", policy.auditAnnotations.count)
     var keys: Set<String> = []
     each("auditAnnotations", of: spec) { validator, _, index in
       let annotation = policy.auditAnnotations[index]
@@ -159,7 +151,7 @@ extension Validator {
     let spec = object["spec"]?.object ?? JSONObject()
     within("spec") { validator in
       if (spec["policyName"]?.string ?? "").isEmpty { validator.required("policyName") }
-      validator.subdomain("policyName", of: spec)
+      validator.subdomain("policyName", spec["policyName"]?.string)
       validator.ifObject("paramRef", of: spec) { $0.paramReference($1) }
       validator.ifObject("matchResources", of: spec) { $0.matchResources($1) }
       guard !hasActions else { return validator.validationActions(of: spec) }
@@ -174,7 +166,7 @@ extension Validator {
     for field in ["name", "selector"] where hasSelector && !name.isEmpty {
       forbidden(field, "name and selector are mutually exclusive")
     }
-    ifObject("selector", of: reference) { $0.labelSelector($1) }
+    ifObject("selector", of: reference) { $0.labelSelector(.init($1)) }
     if name.isEmpty, !hasSelector { required(nil, "one of name or selector must be specified") }
     requiredOneOf(["Deny", "Allow"], "parameterNotFoundAction", of: reference)
   }

@@ -3,48 +3,52 @@ import Objects
 
 /// Validates core/v1 Probe and Lifecycle.
 extension Validator {
-  mutating func probes(of container: JSONObject) {
-    for field in ["livenessProbe", "readinessProbe", "startupProbe"] {
-      ifObject(field, of: container) { validator, probe in
-        validator.handler(probe)
+  mutating func probes(of container: CoreV1.Container) {
+    for (field, probe) in [
+      ("livenessProbe", container.livenessProbe), ("readinessProbe", container.readinessProbe),
+      ("startupProbe", container.startupProbe),
+    ] {
+      ifObject(field, probe) { validator, probe in
+        validator.handler(probe.json)
         for number in [
           "initialDelaySeconds", "timeoutSeconds", "periodSeconds", "successThreshold",
           "failureThreshold",
         ] {
-          validator.nonnegative(number, of: probe)
+          validator.nonnegative(number, of: probe.json)
         }
         if field == "readinessProbe" {
-          if let grace = probe["terminationGracePeriodSeconds"]?.int64 {
+          if let grace = probe.terminationGracePeriodSeconds {
             validator.invalid(
               "terminationGracePeriodSeconds", grace, "must not be set for readinessProbes")
           }
           return
         }
-        if let grace = probe["terminationGracePeriodSeconds"]?.int64, grace <= 0 {
+        if let grace = probe.terminationGracePeriodSeconds, grace <= 0 {
           validator.invalid("terminationGracePeriodSeconds", grace, "must be greater than 0")
         }
-        let threshold = probe["successThreshold"]?.int64 ?? 0
+        let threshold = probe.successThreshold
         if threshold != 1 { validator.invalid("successThreshold", threshold, "must be 1") }
       }
     }
   }
 
-  mutating func lifecycle(of container: JSONObject) {
-    ifObject("lifecycle", of: container) { validator, lifecycle in
-      for field in ["postStart", "preStop"] {
-        validator.ifObject(field, of: lifecycle) { $0.handler($1) }
-      }
+  mutating func lifecycle(of container: CoreV1.Container) {
+    ifObject("lifecycle", container.lifecycle) { validator, lifecycle in
+      validator.ifObject("postStart", lifecycle.postStart) { $0.handler($1.json) }
+      validator.ifObject("preStop", lifecycle.preStop) { $0.handler($1.json) }
     }
   }
 
   /// A sleep hook must not exceed the termination grace period (validateSleepAction).
-  mutating func sleepActions(of spec: JSONObject) {
-    guard let grace = spec["terminationGracePeriodSeconds"]?.int64 else { return }
-    for list in ["initContainers", "containers"] {
-      each(list, of: spec) { validator, container, _ in
-        for hook in ["postStart", "preStop"] {
-          guard let seconds = container["lifecycle"]?[hook]?["sleep"]?["seconds"]?.int64,
-            seconds < 0 || seconds > grace
+  mutating func sleepActions(of spec: CoreV1.PodSpec) {
+    guard let grace = spec.terminationGracePeriodSeconds else { return }
+    for (list, containers) in spec.containerLists.reversed() {
+      each(list, containers) { validator, container in
+        let lifecycle = container.lifecycle
+        for (hook, handler) in [
+          ("postStart", lifecycle?.postStart), ("preStop", lifecycle?.preStop),
+        ] {
+          guard let seconds = handler?.sleep?.json["seconds"]?.int64, seconds < 0 || seconds > grace
           else { continue }
           validator.invalid(
             "lifecycle.\(hook).sleep", seconds,
@@ -69,24 +73,24 @@ extension Validator {
       within(field) { validator in
         switch field {
         case "exec":
-          if (action["command"]?.array ?? []).isEmpty { validator.required("command") }
-        case "httpGet": validator.httpGet(action)
+          if CoreV1.ExecAction(action).command.isEmpty { validator.required("command") }
+        case "httpGet": validator.httpGet(.init(action))
         case "sleep": break
-        default: validator.port("port", of: action)
+        default: validator.portNumberOrName("port", CoreV1.TCPSocketAction(action).port)
         }
       }
     }
     if count == 0 { required(nil, "must specify a handler type") }
   }
 
-  private mutating func httpGet(_ action: JSONObject) {
-    if (action["path"]?.string ?? "").isEmpty { required("path") }
-    port("port", of: action)
-    let scheme = action["scheme"]?.string ?? ""
+  private mutating func httpGet(_ action: CoreV1.HTTPGetAction) {
+    if action.path.isEmpty { required("path") }
+    portNumberOrName("port", action.port)
+    let scheme = action.scheme
     let supported = ["HTTP", "HTTPS"]
     if !supported.contains(scheme) { unsupported("scheme", scheme, supported) }
-    for header in action["httpHeaders"]?.array ?? [] {
-      let name = header["name"]?.string ?? ""
+    for header in action.httpHeaders {
+      let name = header.name
       guard name.isEmpty || !name.utf8.allSatisfy(Self.isInHeaderName) else { continue }
       invalid(
         "httpHeaders", name,
@@ -101,14 +105,6 @@ extension Validator {
       UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "a")...UInt8(ascii: "z"):
       true
     default: false
-    }
-  }
-
-  private mutating func port(_ field: String, of parent: JSONObject) {
-    switch IntOrString(json: parent[field]) {
-    case .string(let name): invalid(field, name, NameSyntax.validatePortName(name))
-    case .int(let number): portNumber(field, Int64(number))
-    case nil: portNumber(field, 0)
     }
   }
 }

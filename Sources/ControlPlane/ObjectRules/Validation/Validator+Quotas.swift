@@ -81,7 +81,7 @@ extension Validator {
     guard hasValues || expression["operator"] == "Exists" else {
       return requiredOneOf(["Exists"], "operator", of: expression)
     }
-    selectorOperator(of: expression)
+    selectorOperator(of: .init(expression))
   }
 
   /// Whether a quota with this scope may limit the resource (IsResourceQuotaScopeValidForResource).
@@ -206,7 +206,7 @@ extension Validator {
   ]
 
   mutating func priorityClass(_ object: JSONObject) {
-    let name = object["metadata"]?["name"]?.string ?? ""
+    let name = AnyKind.Object(object).metadata.name
     let value = object["value"]?.int64 ?? 0
     if name.hasPrefix("system-") {
       if Self.systemPriorities[name] != value {

@@ -7,16 +7,15 @@ extension Validator {
   static let rbacGroup = "rbac.authorization.k8s.io"
 
   mutating func role(_ object: JSONObject, isNamespaced: Bool) {
-    each("rules", of: object) { validator, rule, _ in
-      validator.policyRule(rule, isNamespaced: isNamespaced)
-    }
-    ifObject("aggregationRule", of: object) { validator, rule in
+    let role = RBACV1.ClusterRole(object)
+    each("rules", role.rules) { $0.policyRule($1, isNamespaced: isNamespaced) }
+    ifObject("aggregationRule", role.aggregationRule) { validator, rule in
       let field = "clusterRoleSelectors"
-      if (rule[field]?.array ?? []).isEmpty {
+      if rule.clusterRoleSelectors.isEmpty {
         validator.required(
           field, "at least one clusterRoleSelector required if aggregationRule is non-nil")
       }
-      validator.each(field, of: rule) { validator, selector, _ in
+      validator.each(field, rule.clusterRoleSelectors) { validator, selector in
         let known = validator.errors.count
         validator.labelSelector(selector)
         // Kubernetes also fails to convert the selector, and prints the nil result.
@@ -27,60 +26,52 @@ extension Validator {
     }
   }
 
-  private mutating func policyRule(_ rule: JSONObject, isNamespaced: Bool) {
-    func isEmpty(_ field: String) -> Bool { (rule[field]?.array ?? []).isEmpty }
-    if isEmpty("verbs") { required("verbs", "verbs must contain at least one value") }
-    if !isEmpty("nonResourceURLs") {
-      let paths = (rule["nonResourceURLs"]?.array ?? []).compactMap(\.string)
+  private mutating func policyRule(_ rule: RBACV1.PolicyRule, isNamespaced: Bool) {
+    if rule.verbs.isEmpty { required("verbs", "verbs must contain at least one value") }
+    let paths = rule.nonResourceURLs
+    if !paths.isEmpty {
       if isNamespaced {
         report(
           .invalid, "nonResourceURLs", value: GoText.list(paths),
           "namespaced rules cannot apply to non-resource URLs")
       }
-      if !isEmpty("apiGroups") || !isEmpty("resources") || !isEmpty("resourceNames") {
+      if !rule.apiGroups.isEmpty || !rule.resources.isEmpty || !rule.resourceNames.isEmpty {
         report(
           .invalid, "nonResourceURLs", value: GoText.list(paths),
           "rules cannot apply to both regular resources and non-resource URLs")
       }
       return
     }
-    if isEmpty("apiGroups") {
+    if rule.apiGroups.isEmpty {
       required("apiGroups", "resource rules must supply at least one api group")
     }
-    if isEmpty("resources") {
+    if rule.resources.isEmpty {
       required("resources", "resource rules must supply at least one resource")
     }
   }
 
   mutating func roleBinding(_ object: JSONObject, isNamespaced: Bool) {
-    let role = object["roleRef"]?.object ?? JSONObject()
+    let binding = RBACV1.ClusterRoleBinding(object)
+    let role = binding.roleRef
     within("roleRef") { validator in
-      let group = role["apiGroup"]?.string ?? ""
+      let group = role.apiGroup
       if group != Self.rbacGroup { validator.unsupported("apiGroup", group, [Self.rbacGroup]) }
       let kinds = isNamespaced ? ["Role", "ClusterRole"] : ["ClusterRole"]
-      let kind = role["kind"]?.string ?? ""
-      if !kinds.contains(kind) { validator.unsupported("kind", kind, kinds) }
-      let name = role["name"]?.string ?? ""
-      if name.isEmpty {
-        validator.required("name")
-      } else {
-        validator.invalid("name", name, NameSyntax.validatePathSegment(name))
-      }
+      if !kinds.contains(role.kind) { validator.unsupported("kind", role.kind, kinds) }
+      validator.requiredName("name", role.name, NameSyntax.validatePathSegment)
     }
-    each("subjects", of: object) { validator, subject, _ in
-      validator.subject(subject, isNamespaced: isNamespaced)
-    }
+    each("subjects", binding.subjects) { $0.subject($1, isNamespaced: isNamespaced) }
   }
 
-  private mutating func subject(_ subject: JSONObject, isNamespaced: Bool) {
-    let name = subject["name"]?.string ?? ""
-    let group = subject["apiGroup"]?.string ?? ""
+  private mutating func subject(_ subject: RBACV1.Subject, isNamespaced: Bool) {
+    let name = subject.name
+    let group = subject.apiGroup
     if name.isEmpty { required("name") }
-    switch subject["kind"]?.string ?? "" {
+    switch subject.kind {
     case "ServiceAccount":
       if !name.isEmpty { invalid("name", name, NameSyntax.validateSubdomain(name)) }
       if !group.isEmpty { unsupported("apiGroup", group, [""]) }
-      if !isNamespaced, (subject["namespace"]?.string ?? "").isEmpty { required("namespace") }
+      if !isNamespaced, subject.namespace.isEmpty { required("namespace") }
     case "User", "Group":
       if group != Self.rbacGroup { unsupported("apiGroup", group, [Self.rbacGroup]) }
     case let kind: unsupported("kind", kind, ["ServiceAccount", "User", "Group"])

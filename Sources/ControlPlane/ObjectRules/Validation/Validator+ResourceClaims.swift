@@ -10,9 +10,10 @@ extension Validator {
 
   mutating func deviceClass(_ object: JSONObject) {
     ifObject("spec", of: object) { validator, spec in
-      validator.deviceSelectors(of: spec)
-      validator.deviceConfiguration(of: spec, requests: [])
-      if let name = spec["extendedResourceName"]?.string, ResourceNames.isNative(name) {
+      let spec = ResourceV1.DeviceClassSpec(spec)
+      validator.deviceSelectors(spec.selectors)
+      validator.deviceConfiguration(spec.config.map { .init($0.json) }, requests: [])
+      if let name = spec.extendedResourceName, ResourceNames.isNative(name) {
         validator.invalid("extendedResourceName", name, "must be an extended resource name")
       }
     }
@@ -20,9 +21,10 @@ extension Validator {
 
   mutating func resourceClaimTemplate(_ object: JSONObject) {
     ifObject("spec", of: object) { validator, spec in
-      validator.ifObject("metadata", of: spec) { validator, metadata in
-        validator.labels("labels", of: metadata)
-        validator.annotations(of: metadata)
+      let metadata = ResourceV1.ResourceClaimTemplateSpec(spec).metadata
+      validator.within("metadata") { validator in
+        validator.labels("labels", metadata.labels)
+        validator.annotations(metadata.annotations)
       }
       validator.claimSpec(of: spec)
     }
@@ -32,17 +34,17 @@ extension Validator {
     let claim = ResourceV1.ResourceClaim(holder).spec.devices
     let requests = Self.requestNames(of: claim)
     within("spec.devices") { validator in
-      validator.namedList("requests", of: claim.json, atMost: Self.listMax) { $0.deviceRequest($1) }
-      validator.atMost(Self.listMax, "constraints", of: claim.json)
-      validator.each("constraints", of: claim.json) { validator, constraint, _ in
-        validator.requestReferences(of: constraint, among: requests)
+      validator.namedList("requests", claim.requests, atMost: Self.listMax) { $0.deviceRequest($1) }
+      validator.atMost(Self.listMax, "constraints", claim.constraints.count)
+      validator.each("constraints", claim.constraints) { validator, constraint in
+        validator.requestReferences(constraint.requests, among: requests)
         let fields = ["matchAttribute", "distinctAttribute"]
-        guard let field = validator.exactlyOne(of: fields, in: constraint) else { return }
+        guard let field = validator.exactlyOne(of: fields, in: constraint.json) else { return }
         validator.within(field) {
-          $0.attributeName(constraint[field]?.string ?? "", needsDomain: true)
+          $0.attributeName(constraint.json[field]?.string ?? "", needsDomain: true)
         }
       }
-      validator.deviceConfiguration(of: claim.json, requests: requests)
+      validator.deviceConfiguration(claim.config, requests: requests)
     }
   }
 
@@ -53,57 +55,60 @@ extension Validator {
       })
   }
 
-  private mutating func deviceRequest(_ request: JSONObject) {
-    _ = exactlyOne(of: ["exactly", "firstAvailable"], in: request)
-    ifObject("exactly", of: request) { $0.deviceChoice($1) }
-    namedList("firstAvailable", of: request, atMost: 8) { $0.deviceChoice($1) }
+  private mutating func deviceRequest(_ request: ResourceV1.DeviceRequest) {
+    _ = exactlyOne(of: ["exactly", "firstAvailable"], in: request.json)
+    ifObject("exactly", request.exactly) { $0.deviceChoice($1) }
+    namedList("firstAvailable", request.firstAvailable, atMost: 8) {
+      $0.deviceChoice(.init($1.json))
+    }
   }
 
-  private mutating func deviceChoice(_ request: JSONObject) {
-    if (request["deviceClassName"]?.string ?? "").isEmpty { required("deviceClassName") }
-    subdomain("deviceClassName", of: request)
-    deviceSelectors(of: request)
-    oneOf(["All", "ExactCount"], "allocationMode", of: request)
-    let count = request["count"]?.int64 ?? 0
-    if request["allocationMode"] == "All", count != 0 {
+  private mutating func deviceChoice(_ request: ResourceV1.ExactDeviceRequest) {
+    if request.deviceClassName.isEmpty { required("deviceClassName") }
+    subdomain("deviceClassName", request.json["deviceClassName"]?.string)
+    deviceSelectors(request.selectors)
+    oneOf(["All", "ExactCount"], "allocationMode", of: request.json)
+    let count = request.count
+    if request.allocationMode == "All", count != 0 {
       invalid("count", count, "must not be set when allocationMode is All")
     } else if count < 0 {
       invalid("count", count, "must be greater than zero")
     }
-    atMost(16, "tolerations", of: request)
-    each("tolerations", of: request) { validator, toleration, _ in
-      if toleration["key"] != nil { validator.labelName("key", of: toleration) }
-      validator.oneOf(["Equal", "Exists"], "operator", of: toleration)
-      validator.oneOf(["NoExecute", "NoSchedule", "None"], "effect", of: toleration)
-      if toleration["operator"] == "Exists", let value = toleration["value"]?.string {
+    atMost(16, "tolerations", request.tolerations.count)
+    each("tolerations", request.tolerations) { validator, toleration in
+      if toleration.json["key"] != nil { validator.labelName("key", toleration.key) }
+      validator.oneOf(["Equal", "Exists"], "operator", of: toleration.json)
+      validator.oneOf(["NoExecute", "NoSchedule", "None"], "effect", of: toleration.json)
+      if toleration.operator == "Exists", let value = toleration.json["value"]?.string {
         validator.invalid("value", value, "must be empty for the operator Exists")
       }
     }
   }
 
-  private mutating func deviceSelectors(of parent: JSONObject) {
-    atMost(Self.listMax, "selectors", of: parent)
-    each("selectors", of: parent) { validator, selector, index in
-      guard let cel = selector["cel"]?.object else { return validator.required("cel") }
-      let text = cel["expression"]?.string ?? ""
+  private mutating func deviceSelectors(_ selectors: [ResourceV1.DeviceSelector]) {
+    atMost(Self.listMax, "selectors", selectors.count)
+    each("selectors", Array(selectors.enumerated())) { validator, selector in
+      guard let text = selector.element.cel?.expression else { return validator.required("cel") }
       guard text.utf8.count <= 10 << 10 else {
         return validator.report(.tooLong, "cel.expression", "may not be more than 10240 bytes")
       }
       do throws(DeviceSelector.Failure) {
-        if index < Self.listMax { _ = try DeviceSelector(text) }
+        if selector.offset < Self.listMax { _ = try DeviceSelector(text) }
       } catch {
         validator.invalid("cel.expression", text, error.text)
       }
     }
   }
 
-  private mutating func deviceConfiguration(of parent: JSONObject, requests: Set<String>) {
-    atMost(Self.listMax, "config", of: parent)
-    each("config", of: parent) { validator, config, _ in
-      validator.requestReferences(of: config, among: requests)
-      guard let opaque = config["opaque"]?.object else { return validator.required("opaque") }
-      validator.driverName("opaque.driver", opaque["driver"]?.string ?? "")
-      guard let parameters = opaque["parameters"]?.object else {
+  private mutating func deviceConfiguration(
+    _ configs: [ResourceV1.DeviceClaimConfiguration], requests: Set<String>
+  ) {
+    atMost(Self.listMax, "config", configs.count)
+    each("config", configs) { validator, config in
+      validator.requestReferences(config.requests, among: requests)
+      guard let opaque = config.opaque else { return validator.required("opaque") }
+      validator.driverName("opaque.driver", opaque.driver)
+      guard let parameters = opaque.parameters else {
         return validator.required("opaque.parameters")
       }
       if JSONValue.object(parameters).text().utf8.count > 10 << 10 {
@@ -112,9 +117,9 @@ extension Validator {
     }
   }
 
-  private mutating func requestReferences(of parent: JSONObject, among names: Set<String>) {
+  private mutating func requestReferences(_ requests: [String], among names: Set<String>) {
     var seen: Set<String> = []
-    eachString("requests", of: parent) { validator, name in
+    each("requests", requests) { validator, name in
       if !names.contains(name) { validator.invalid(nil, name, Self.unknownRequest) }
       if !seen.insert(name).inserted { validator.duplicate(nil, name) }
     }
@@ -129,12 +134,11 @@ extension Validator {
     let (status, before) = (
       ResourceV1.ResourceClaimStatus(json), ResourceV1.ResourceClaim(old ?? JSONObject())
     )
-    atMost(256, "reservedFor", of: json)
+    atMost(256, "reservedFor", status.reservedFor.count)
     var uids: Set<String> = []
-    each("reservedFor", of: json) { validator, consumer, _ in
-      validator.requiredTexts(["resource", "name", "uid"], of: consumer)
-      let uid = consumer["uid"]?.string ?? ""
-      if !uids.insert(uid).inserted { validator.duplicate(nil, uid) }
+    each("reservedFor", status.reservedFor) { validator, consumer in
+      validator.requiredTexts(["resource", "name", "uid"], of: consumer.json)
+      if !uids.insert(consumer.uid).inserted { validator.duplicate(nil, consumer.uid) }
     }
     if status.allocation == nil, !uids.isEmpty {
       forbidden("reservedFor", "may not be set while the claim is not allocated")
@@ -144,27 +148,29 @@ extension Validator {
       forbidden("reservedFor", "may not get new entries while the claim is being deleted")
     }
     if before.status.allocation == nil {
-      ifObject("allocation", of: json) { $0.allocation($1, of: before.spec.devices) }
+      ifObject("allocation", status.allocation) { $0.allocation($1, of: before.spec.devices) }
     } else if status.allocation != nil {
       immutableValue("allocation", of: json, replacing: before.status.json)
     }
     let allocated = Set(
       (status.allocation?.devices.results ?? []).map { [$0.driver, $0.pool, $0.device] })
-    each("devices", of: json) { validator, device, _ in
-      let id = ["driver", "pool", "device"].map { device[$0]?.string ?? "" }
+    each("devices", status.devices) { validator, device in
+      let id = [device.driver, device.pool, device.device]
       guard !allocated.contains(id) else { return }
       validator.invalid(nil, id.joined(separator: "/"), "must be an allocated device of the claim")
     }
   }
 
-  private mutating func allocation(_ allocation: JSONObject, of claim: ResourceV1.DeviceClaim) {
+  private mutating func allocation(
+    _ allocation: ResourceV1.AllocationResult, of claim: ResourceV1.DeviceClaim
+  ) {
     let requests = Self.requestNames(of: claim)
     let privileged = Set(claim.requests.filter { $0.exactly?.adminAccess == true }.map(\.name))
-    ifObject("nodeSelector", of: allocation) { $0.nodeSelector($1) }
-    ifObject("devices", of: allocation) { validator, devices in
-      validator.atMost(Self.listMax, "results", of: devices)
-      validator.each("results", of: devices) { validator, json, _ in
-        let result = ResourceV1.DeviceRequestAllocationResult(json)
+    ifObject("nodeSelector", allocation.nodeSelector) { $0.nodeSelector($1) }
+    let results = allocation.devices.results
+    within("devices") { validator in
+      validator.atMost(Self.listMax, "results", results.count)
+      validator.each("results", results) { validator, result in
         if !requests.contains(result.request) {
           validator.invalid("request", result.request, Self.unknownRequest)
         }
@@ -180,34 +186,37 @@ extension Validator {
 
   // MARK: - Pods
 
-  mutating func resourceClaims(of spec: JSONObject) {
-    let names = Set(CoreV1.PodSpec(spec).resourceClaims.map(\.name))
+  mutating func resourceClaims(of spec: CoreV1.PodSpec) {
+    let names = Set(spec.resourceClaims.map(\.name))
     var seen: Set<String> = []
-    each("resourceClaims", of: spec) { validator, claim, _ in
-      let name = claim["name"]?.string ?? ""
-      validator.requiredLabel(name)
+    each("resourceClaims", spec.resourceClaims) { validator, claim in
+      let name = claim.name
+      validator.requiredName("name", name, NameSyntax.validateLabel)
       if !seen.insert(name).inserted { validator.duplicate("name", name) }
-      let fields = ["resourceClaimName", "resourceClaimTemplateName"].filter { claim[$0] != nil }
+      let fields = ["resourceClaimName", "resourceClaimTemplateName"].filter {
+        claim.json[$0] != nil
+      }
       if fields.count != 1 {
         validator.invalid(
           nil, name, "must have either `resourceClaimName` or `resourceClaimTemplateName`")
       }
       for field in fields {
-        let target = claim[field]?.string ?? ""
+        let target = claim.json[field]?.string ?? ""
         validator.invalid(field, target, NameSyntax.validateSubdomain(target))
       }
     }
-    for list in ["initContainers", "containers"] {
-      each(list, of: spec) { validator, container, _ in
-        validator.ifObject("resources", of: container) { $0.containerClaims(of: $1, among: names) }
+    for (list, containers) in spec.containerLists.reversed() {
+      each(list, containers) { validator, container in
+        validator.within("resources") { $0.containerClaims(of: container.resources, among: names) }
       }
     }
   }
 
-  private mutating func containerClaims(of resources: JSONObject, among names: Set<String>) {
+  private mutating func containerClaims(
+    of resources: CoreV1.ResourceRequirements, among names: Set<String>
+  ) {
     var seen: Set<String> = []
-    each("claims", of: resources) { validator, json, _ in
-      let claim = CoreV1.ResourceClaim(json)
+    each("claims", resources.claims) { validator, claim in
       guard !claim.name.isEmpty else { return validator.required() }
       let key = claim.request.isEmpty ? claim.name : "\(claim.name)/\(claim.request)"
       if !seen.insert(key).inserted { validator.duplicate(nil, key) }

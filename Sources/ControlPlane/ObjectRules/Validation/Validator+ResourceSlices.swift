@@ -12,15 +12,17 @@ extension Validator {
     within("spec") { validator in
       validator.driverName("driver", spec.driver)
       validator.poolName("pool.name", spec.pool.name)
-      validator.within("pool") { $0.nonnegative("generation", of: spec.pool.json) }
+      validator.nonnegative("pool.generation", spec.pool.generation)
       if spec.pool.resourceSliceCount <= 0 {
         validator.invalid(
           "pool.resourceSliceCount", spec.pool.resourceSliceCount, "must be greater than zero")
       }
       validator.nodeSelection(of: spec.json, by: Self.nodeFields + ["perDeviceNodeSelection"])
-      validator.namedList("sharedCounters", of: spec.json, atMost: 8) { $0.counters(of: $1) }
-      validator.namedList("devices", of: spec.json, atMost: 128) {
-        $0.device(ResourceV1.Device($1), selectsNodes: spec.perDeviceNodeSelection == true)
+      validator.namedList("sharedCounters", spec.sharedCounters, atMost: 8) {
+        $0.counters($1.counters)
+      }
+      validator.namedList("devices", spec.devices, atMost: 128) {
+        $0.device($1, selectsNodes: spec.perDeviceNodeSelection == true)
       }
     }
   }
@@ -61,9 +63,9 @@ extension Validator {
       report(.invalid, field, value: "false", "must be true or absent")
     }
     _ = exactlyOne(of: fields, in: JSONObject(json.members.filter { $0.value != false }))
-    subdomain("nodeName", of: json)
+    subdomain("nodeName", json["nodeName"]?.string)
     ifObject("nodeSelector", of: json) { validator, selector in
-      validator.nodeSelector(selector)
+      validator.nodeSelector(.init(selector))
       guard let terms = selector["nodeSelectorTerms"], terms.array?.count ?? 0 > 1 else { return }
       validator.report(
         .invalid, "nodeSelectorTerms", value: terms.text(), "must have exactly one term")
@@ -85,15 +87,15 @@ extension Validator {
         }
       }
     }
-    atMost(16, "taints", of: device.json)
-    each("taints", of: device.json) { validator, taint, _ in
-      validator.labelName("key", of: taint)
-      validator.requiredOneOf(["NoExecute", "NoSchedule", "None"], "effect", of: taint)
+    atMost(16, "taints", device.taints.count)
+    each("taints", device.taints) { validator, taint in
+      validator.labelName("key", taint.key)
+      validator.requiredOneOf(["NoExecute", "NoSchedule", "None"], "effect", taint.effect)
     }
-    atMost(2, "consumesCounters", of: device.json)
-    each("consumesCounters", of: device.json) { validator, consumption, _ in
-      validator.requiredLabel(consumption["counterSet"]?.string ?? "", "counterSet")
-      validator.counters(of: consumption)
+    atMost(2, "consumesCounters", device.consumesCounters.count)
+    each("consumesCounters", device.consumesCounters) { validator, consumption in
+      validator.requiredName("counterSet", consumption.counterSet, NameSyntax.validateLabel)
+      validator.counters(consumption.counters)
     }
     guard !selectsNodes else { return nodeSelection(of: device.json, by: Self.nodeFields) }
     if Self.nodeFields.contains(where: { device.json[$0] != nil }) {
@@ -101,10 +103,10 @@ extension Validator {
     }
   }
 
-  private mutating func counters(of parent: JSONObject) {
-    let counters = parent["counters"]?.object?.members ?? []
+  private mutating func counters(_ map: JSONObject?) {
+    let counters = map?.members ?? []
     if counters.isEmpty { required("counters") }
-    for counter in counters { requiredLabel(counter.name, "counters") }
+    for counter in counters { requiredName("counters", counter.name, NameSyntax.validateLabel) }
   }
 
   private mutating func attribute(_ attribute: JSONObject) {

@@ -3,13 +3,13 @@ import Objects
 
 /// Validates core/v1 ResourceRequirements (ValidateContainerResourceRequirements).
 extension Validator {
-  mutating func resources(_ resources: JSONObject) {
-    let limits = resources["limits"]?.object ?? JSONObject()
-    let requests = resources["requests"]?.object ?? JSONObject()
+  mutating func resources(_ resources: CoreV1.ResourceRequirements) {
+    let limits = resources.limits
+    let requests = resources.requests
     guard !limits.isEmpty || !requests.isEmpty else { return }
     for (field, amounts) in [("limits", limits), ("requests", requests)] {
       within(field) { validator in
-        for member in amounts.members {
+        for member in amounts.json.members {
           validator.within(key: member.name) { validator in
             validator.containerResource(member.name)
             validator.amount(member.value, of: member.name)
@@ -17,10 +17,10 @@ extension Validator {
         }
       }
     }
-    for member in requests.members {
+    for member in requests.json.members {
       guard let request = Quantity(json: member.value) else { continue }
       let mayOvercommit = ResourceNames.mayOvercommit(member.name)
-      guard let limit = Quantity(json: limits[member.name]) else {
+      guard let limit = limits[member.name] else {
         if !mayOvercommit {
           required("limits", "Limit must be set for non overcommitable resources")
         }
@@ -35,7 +35,7 @@ extension Validator {
           "must be less than or equal to \(member.name) limit of \(limit)")
       }
     }
-    let names = (limits.members + requests.members).map(\.name)
+    let names = (limits.json.members + requests.json.members).map(\.name)
     if names.contains(where: ResourceNames.isHugePages),
       !names.contains("cpu"), !names.contains("memory")
     {
@@ -45,27 +45,29 @@ extension Validator {
 
   /// Validates pod-level `resources`, which must cover those of the containers
   /// (validatePodResources).
-  mutating func podResources(_ podLevel: JSONObject, of spec: JSONObject) {
-    if podLevel["claims"]?.array?.isEmpty == false {
+  mutating func podResources(_ podLevel: CoreV1.ResourceRequirements, of spec: CoreV1.PodSpec) {
+    if !podLevel.claims.isEmpty {
       forbidden("claims", "claims may not be set for Resources at pod-level")
     }
     resources(podLevel)
     for field in ["limits", "requests"] {
-      for name in ResourceSums(podLevel[field]).names
+      for name in ResourceSums(podLevel.json[field]).names
       where !PodSums.podLevel.contains(name) {
         unsupported("\(field)[\(name)]", name, ["cpu", "memory"])
       }
     }
-    let (requests, limits) = (ResourceSums(podLevel["requests"]), ResourceSums(podLevel["limits"]))
-    let sums = PodSums.ofContainers("requests", .object(spec))
+    let (requests, limits) = (
+      ResourceSums(podLevel.requests.value), ResourceSums(podLevel.limits.value)
+    )
+    let sums = PodSums.ofContainers("requests", spec.value)
     for name in requests.names {
       guard let request = requests[name], let sum = sums[name], sum > request else { continue }
       invalid(
         "requests[\(name)]", request.description,
         "must be greater than or equal to aggregate container requests of \(sum)")
     }
-    for (index, container) in (spec["containers"]?.array ?? []).enumerated() {
-      let containerLimits = ResourceSums(container["resources"]?["limits"])
+    for (index, container) in spec.containers.enumerated() {
+      let containerLimits = ResourceSums(container.resources.limits.value)
       for name in containerLimits.names {
         guard let limit = limits[name], let amount = containerLimits[name], amount > limit else {
           continue

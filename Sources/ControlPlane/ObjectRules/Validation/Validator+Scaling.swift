@@ -6,9 +6,9 @@ import Objects
 /// (pkg/apis/policy/validation).
 extension Validator {
   mutating func horizontalPodAutoscaler(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
-    let minReplicas = spec["minReplicas"]?.int64
-    let maxReplicas = spec["maxReplicas"]?.int64 ?? 0
+    let spec = AutoscalingV2.HorizontalPodAutoscaler(object).spec
+    let minReplicas = spec.minReplicas
+    let maxReplicas = spec.maxReplicas
     within("spec") { validator in
       if let minReplicas, minReplicas < 1 {
         validator.invalid("minReplicas", minReplicas, "must be greater than or equal to 1")
@@ -18,26 +18,24 @@ extension Validator {
         validator.invalid(
           "maxReplicas", maxReplicas, "must be greater than or equal to `minReplicas`")
       }
-      validator.scaleTarget("scaleTargetRef", of: spec)
-      let version = spec["scaleTargetRef"]?["apiVersion"]?.string ?? ""
-      if version.split(byte: "/").count != 2,
-        spec["scaleTargetRef"]?["kind"] != "ReplicationController"
-      {
+      validator.scaleTarget("scaleTargetRef", spec.scaleTargetRef)
+      let version = spec.scaleTargetRef.apiVersion
+      if version.split(byte: "/").count != 2, spec.scaleTargetRef.kind != "ReplicationController" {
         validator.invalid("scaleTargetRef.apiVersion", version, "must have the form GROUP/VERSION")
       }
       validator.metrics(of: spec, toZero: minReplicas == 0)
-      validator.ifObject("behavior", of: spec) { validator, behavior in
-        for field in ["scaleUp", "scaleDown"] {
-          validator.ifObject(field, of: behavior) { $0.scalingRules($1) }
-        }
+      validator.ifObject("behavior", spec.behavior) { validator, behavior in
+        validator.ifObject("scaleUp", behavior.scaleUp) { $0.scalingRules($1) }
+        validator.ifObject("scaleDown", behavior.scaleDown) { $0.scalingRules($1) }
       }
     }
   }
 
-  private mutating func scaleTarget(_ field: String, of parent: JSONObject) {
+  private mutating func scaleTarget(
+    _ field: String, _ target: AutoscalingV2.CrossVersionObjectReference
+  ) {
     within(field) { validator in
-      for part in ["kind", "name"] {
-        let text = parent[field]?[part]?.string ?? ""
+      for (part, text) in [("kind", target.kind), ("name", target.name)] {
         if text.isEmpty { validator.required(part) }
         validator.invalid(part, text, NameSyntax.validatePathSegment(text))
       }
@@ -51,9 +49,9 @@ extension Validator {
     ("Pods", "pods"), ("Resource", "resource"),
   ]
 
-  private mutating func metrics(of spec: JSONObject, toZero: Bool) {
-    each("metrics", of: spec) { validator, metric, _ in validator.metric(metric) }
-    let types = (spec["metrics"]?.array ?? []).map { $0["type"]?.string }
+  private mutating func metrics(of spec: AutoscalingV2.HorizontalPodAutoscalerSpec, toZero: Bool) {
+    each("metrics", spec.metrics) { $0.metric($1) }
+    let types = spec.metrics.map(\.type)
     if toZero, !types.contains("Object"), !types.contains("External") {
       forbidden(
         "metrics",
@@ -61,8 +59,8 @@ extension Validator {
     }
   }
 
-  private mutating func metric(_ metric: JSONObject) {
-    let type = metric["type"]?.string ?? ""
+  private mutating func metric(_ metric: AutoscalingV2.MetricSpec) {
+    let type = metric.type
     if type.isEmpty { required("type", "must specify a metric source type") }
     let known = Self.sources.map(\.type)
     // Kubernetes reports this twice: once for the type and once for its source field.
@@ -70,12 +68,12 @@ extension Validator {
       unsupported("type", type, known)
       unsupported("type", type, known)
     }
-    let present = Self.sources.filter { metric[$0.field]?.object != nil }
-    if present.count == 1, let source = metric[present[0].field]?.object {
+    let present = Self.sources.filter { metric.json[$0.field]?.object != nil }
+    if present.count == 1, let source = metric.json[present[0].field]?.object {
       within(present[0].field) { $0.metricSource(source, present[0].type) }
     }
     let expected = Self.sources.first { $0.type == type }
-    if let expected, metric[expected.field]?.object == nil {
+    if let expected, metric.json[expected.field]?.object == nil {
       required(expected.field, "must populate information for the given metric source")
     }
     guard present.count != 1 else { return }
@@ -85,19 +83,19 @@ extension Validator {
   }
 
   private mutating func metricSource(_ source: JSONObject, _ type: String) {
-    let target = source["target"]?.object ?? JSONObject()
-    let hasValue = Quantity(json: target["value"]) != nil
-    let average = Quantity(json: target["averageValue"])
+    // All sources have a target, and those with a metric have it in the same field.
+    let objectSource = AutoscalingV2.ObjectMetricSource(source)
+    let target = objectSource.target
+    let (hasValue, average) = (target.value != nil, target.averageValue)
     switch type {
     case "Resource", "ContainerResource":
-      if (source["name"]?.string ?? "").isEmpty {
-        required("name", "must specify a resource name")
-      }
-      if type == "ContainerResource", (source["container"]?.string ?? "").isEmpty {
+      let resource = AutoscalingV2.ContainerResourceMetricSource(source)
+      if resource.name.isEmpty { required("name", "must specify a resource name") }
+      if type == "ContainerResource", resource.container.isEmpty {
         required("container", "must specify a container")
       }
       metricTarget(target)
-      switch (target["averageUtilization"]?.int64 != nil, average != nil) {
+      switch (target.averageUtilization != nil, average != nil) {
       case (true, true):
         forbidden(
           "target.averageValue", "may not set both a target raw value and a target utilization")
@@ -108,20 +106,20 @@ extension Validator {
       case (true, false), (false, true): break
       }
     case "Object":
-      scaleTarget("describedObject", of: source)
-      metricIdentifier(source)
+      scaleTarget("describedObject", objectSource.describedObject)
+      metricName(objectSource.metric.name)
       metricTarget(target)
       if !hasValue, average == nil {
         required("target.averageValue", "must set either a target value or averageValue")
       }
     case "Pods":
-      metricIdentifier(source)
+      metricName(objectSource.metric.name)
       metricTarget(target)
       if average == nil || average?.isZero == true || average?.isNegative == true {
         required("target.averageValue", "must specify a positive target averageValue")
       }
     default:
-      metricIdentifier(source)
+      metricName(objectSource.metric.name)
       metricTarget(target)
       switch (hasValue, average != nil) {
       case (true, true):
@@ -137,27 +135,24 @@ extension Validator {
     }
   }
 
-  private mutating func metricIdentifier(_ source: JSONObject) {
-    let name = source["metric"]?["name"]?.string ?? ""
+  private mutating func metricName(_ name: String) {
     if name.isEmpty { required("metric.name", "must specify a metric name") }
     invalid("metric.name", name, NameSyntax.validatePathSegment(name))
   }
 
-  private mutating func metricTarget(_ target: JSONObject) {
+  private mutating func metricTarget(_ target: AutoscalingV2.MetricTarget) {
     within("target") { validator in
-      let type = target["type"]?.string ?? ""
+      let type = target.type
       if type.isEmpty { validator.required("type", "must specify a metric target type") }
       if !["Utilization", "Value", "AverageValue"].contains(type) {
         validator.invalid(
           "type", type, "must be either Utilization, Value, or AverageValue")
       }
-      for field in ["value", "averageValue"] {
-        guard let value = Quantity(json: target[field]), value.isZero || value.isNegative else {
-          continue
-        }
+      for (field, value) in [("value", target.value), ("averageValue", target.averageValue)] {
+        guard let value, value.isZero || value.isNegative else { continue }
         validator.invalid(field, value.description, "must be positive")
       }
-      if let percent = target["averageUtilization"]?.int64, percent < 1 {
+      if let percent = target.averageUtilization, percent < 1 {
         validator.invalid("averageUtilization", percent, "must be greater than 0")
       }
     }
@@ -168,8 +163,8 @@ extension Validator {
   private static let stabilizationSecondsMax: Int64 = 3600
   private static let periodSecondsMax: Int64 = 1800
 
-  private mutating func scalingRules(_ rules: JSONObject) {
-    if let window = rules["stabilizationWindowSeconds"]?.int64 {
+  private mutating func scalingRules(_ rules: AutoscalingV2.HPAScalingRules) {
+    if let window = rules.stabilizationWindowSeconds {
       if window < 0 {
         invalid(
           "stabilizationWindowSeconds", window, "must be greater than or equal to zero")
@@ -180,20 +175,17 @@ extension Validator {
           "must be less than or equal to \(Self.stabilizationSecondsMax)")
       }
     }
-    oneOf(["Disabled", "Max", "Min"], "selectPolicy", of: rules)
-    if (rules["policies"]?.array ?? []).isEmpty {
-      required("policies", "must specify at least one Policy")
-    }
-    each("policies", of: rules) { validator, policy, _ in
-      let type = policy["type"]?.string ?? ""
-      if type != "Pods", type != "Percent" {
-        validator.unsupported("type", type, ["Percent", "Pods"])
+    oneOf(["Disabled", "Max", "Min"], "selectPolicy", rules.selectPolicy)
+    if rules.policies.isEmpty { required("policies", "must specify at least one Policy") }
+    each("policies", rules.policies) { validator, policy in
+      if policy.type != "Pods", policy.type != "Percent" {
+        validator.unsupported("type", policy.type, ["Percent", "Pods"])
       }
-      for field in ["value", "periodSeconds"] {
-        let number = policy[field]?.int64 ?? 0
+      let period = policy.periodSeconds
+      for (field, number) in [("value", policy.value), ("periodSeconds", period)] {
         if number <= 0 { validator.invalid(field, number, "must be greater than zero") }
       }
-      if let period = policy["periodSeconds"]?.int64, period > Self.periodSecondsMax {
+      if period > Self.periodSecondsMax {
         validator.invalid(
           "periodSeconds", period, "must be less than or equal to \(Self.periodSecondsMax)")
       }
@@ -203,21 +195,24 @@ extension Validator {
   // MARK: - PodDisruptionBudget
 
   mutating func podDisruptionBudget(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
-    func has(_ field: String) -> Bool { IntOrString(json: spec[field]) != nil }
-    if has("minAvailable"), has("maxUnavailable") {
+    let spec = PolicyV1.PodDisruptionBudget(object).spec
+    if spec.minAvailable != nil, spec.maxUnavailable != nil {
       report(
         .invalid, "spec",
-        value: GoText.structure("policy.PodDisruptionBudgetSpec", .object(spec)),
+        value: GoText.structure("policy.PodDisruptionBudgetSpec", spec.value),
         "minAvailable and maxUnavailable cannot be both set")
     }
     within("spec") { validator in
-      for field in ["minAvailable", "maxUnavailable"] where has(field) {
-        let value = validator.countOrPercent(field, of: spec)
+      for case (let field, let bound?) in [
+        ("minAvailable", spec.minAvailable), ("maxUnavailable", spec.maxUnavailable),
+      ] {
+        let value = validator.countOrPercent(field, bound)
         validator.atMost100Percent(field, value)
       }
-      validator.ifObject("selector", of: spec) { $0.labelSelector($1) }
-      validator.oneOf(["AlwaysAllow", "IfHealthyBudget"], "unhealthyPodEvictionPolicy", of: spec)
+      validator.ifObject("selector", spec.selector) { $0.labelSelector($1) }
+      validator.oneOf(
+        ["AlwaysAllow", "IfHealthyBudget"], "unhealthyPodEvictionPolicy",
+        spec.unhealthyPodEvictionPolicy)
     }
   }
 

@@ -7,20 +7,20 @@ extension Validator {
   static let valuesForbiddenMessage =
     "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"
 
-  mutating func labelSelector(_ selector: JSONObject) {
-    labels("matchLabels", of: selector)
-    each("matchExpressions", of: selector) { validator, requirement, _ in
+  mutating func labelSelector(_ selector: MetaV1.LabelSelector) {
+    labels("matchLabels", selector.matchLabels)
+    each("matchExpressions", selector.matchExpressions) { validator, requirement in
       validator.selectorOperator(of: requirement)
-      validator.labelName("key", of: requirement)
-      validator.eachString("values", of: requirement) {
+      validator.labelName("key", requirement.key)
+      validator.each("values", requirement.values) {
         $0.invalid(nil, $1, NameSyntax.validateLabelValue($1))
       }
     }
   }
 
-  mutating func selectorOperator(of requirement: JSONObject) {
-    let values = requirement["values"]?.array ?? []
-    switch requirement["operator"]?.string ?? "" {
+  mutating func selectorOperator(of requirement: MetaV1.LabelSelectorRequirement) {
+    let values = requirement.values
+    switch requirement.operator {
     case "In", "NotIn": if values.isEmpty { required("values", Self.valuesRequiredMessage) }
     case "Exists", "DoesNotExist":
       if !values.isEmpty { forbidden("values", Self.valuesForbiddenMessage) }
@@ -28,118 +28,120 @@ extension Validator {
     }
   }
 
-  mutating func labelName(_ field: String, of parent: JSONObject) {
-    let name = parent[field]?.string ?? ""
+  mutating func labelName(_ field: String, _ name: String) {
     invalid(field, name, NameSyntax.validateQualifiedName(name))
   }
 
-  mutating func affinity(_ affinity: JSONObject) {
+  mutating func affinity(_ affinity: CoreV1.Affinity) {
     let required = "requiredDuringSchedulingIgnoredDuringExecution"
     let preferred = "preferredDuringSchedulingIgnoredDuringExecution"
-    ifObject("nodeAffinity", of: affinity) { validator, affinity in
-      validator.ifObject(required, of: affinity) { $0.nodeSelector($1) }
-      validator.each(preferred, of: affinity) { validator, term, _ in
-        validator.weight(of: term)
-        validator.ifObject("preference", of: term) { $0.nodeSelectorTerm($1) }
+    ifObject("nodeAffinity", affinity.nodeAffinity) { validator, affinity in
+      validator.ifObject(required, affinity.requiredDuringSchedulingIgnoredDuringExecution) {
+        $0.nodeSelector($1)
+      }
+      validator.each(preferred, affinity.preferredDuringSchedulingIgnoredDuringExecution) {
+        validator, term in
+        validator.weight(term.weight)
+        validator.within("preference") { $0.nodeSelectorTerm(term.preference) }
       }
     }
-    for field in ["podAffinity", "podAntiAffinity"] {
-      ifObject(field, of: affinity) { validator, affinity in
-        validator.each(required, of: affinity) { validator, term, _ in
-          validator.podAffinityTerm(term)
+    // Both types have the same fields.
+    let antiAffinity = affinity.podAntiAffinity.map { CoreV1.PodAffinity($0.json) }
+    for (field, affinity) in [
+      ("podAffinity", affinity.podAffinity), ("podAntiAffinity", antiAffinity),
+    ] {
+      ifObject(field, affinity) { validator, affinity in
+        validator.each(required, affinity.requiredDuringSchedulingIgnoredDuringExecution) {
+          $0.podAffinityTerm($1)
         }
-        validator.each(preferred, of: affinity) { validator, term, _ in
-          validator.weight(of: term)
-          validator.ifObject("podAffinityTerm", of: term) { $0.podAffinityTerm($1) }
+        validator.each(preferred, affinity.preferredDuringSchedulingIgnoredDuringExecution) {
+          validator, term in
+          validator.weight(term.weight)
+          validator.ifObject("podAffinityTerm", of: term.json) { $0.podAffinityTerm(.init($1)) }
         }
       }
     }
   }
 
-  private mutating func weight(of term: JSONObject) {
-    let weight = term["weight"]?.int64 ?? 0
+  private mutating func weight(_ weight: Int64) {
     if !(1...100).contains(weight) { invalid("weight", weight, "must be in the range 1-100") }
   }
 
-  mutating func nodeSelector(_ selector: JSONObject) {
-    if (selector["nodeSelectorTerms"]?.array ?? []).isEmpty {
+  mutating func nodeSelector(_ selector: CoreV1.NodeSelector) {
+    if selector.nodeSelectorTerms.isEmpty {
       required("nodeSelectorTerms", "must have at least one node selector term")
     }
-    each("nodeSelectorTerms", of: selector) { validator, term, _ in
-      validator.nodeSelectorTerm(term)
-    }
+    each("nodeSelectorTerms", selector.nodeSelectorTerms) { $0.nodeSelectorTerm($1) }
   }
 
-  private mutating func nodeSelectorTerm(_ term: JSONObject) {
-    each("matchExpressions", of: term) { validator, requirement, _ in
+  private mutating func nodeSelectorTerm(_ term: CoreV1.NodeSelectorTerm) {
+    each("matchExpressions", term.matchExpressions) { validator, requirement in
       validator.nodeRequirement(requirement)
-      validator.labelName("key", of: requirement)
+      validator.labelName("key", requirement.key)
     }
-    each("matchFields", of: term) { validator, requirement, _ in
-      if (requirement["values"]?.array ?? []).count != 1 {
+    each("matchFields", term.matchFields) { validator, requirement in
+      if requirement.values.count != 1 {
         validator.required(
           "values",
           "must be only one value when `operator` is 'In' or 'NotIn' for node field "
             + "selector")
       }
-      let key = requirement["key"]?.string ?? ""
-      if key != "metadata.name" {
-        validator.invalid("key", key, "not a valid field selector key")
+      if requirement.key != "metadata.name" {
+        validator.invalid("key", requirement.key, "not a valid field selector key")
       }
     }
   }
 
-  private mutating func nodeRequirement(_ requirement: JSONObject) {
-    guard requirement["operator"] == "Gt" || requirement["operator"] == "Lt" else {
-      return selectorOperator(of: requirement)
+  private mutating func nodeRequirement(_ requirement: CoreV1.NodeSelectorRequirement) {
+    guard requirement.operator == "Gt" || requirement.operator == "Lt" else {
+      return selectorOperator(of: .init(requirement.json))
     }
-    if requirement["values"]?.array?.count != 1 {
+    if requirement.values.count != 1 {
       required("values", "must be specified single value when `operator` is 'Lt' or 'Gt'")
     }
   }
 
   /// Checks a list of label keys whose values, taken from the pod, extend `labelSelector`.
-  private mutating func labelKeys(_ field: String, of term: JSONObject) {
-    if term[field]?.array?.isEmpty == false, term["labelSelector"]?.object == nil {
-      forbidden(field, "needs a labelSelector")
-    }
-    eachString(field, of: term) { $0.invalid(nil, $1, NameSyntax.validateQualifiedName($1)) }
+  private mutating func labelKeys(
+    _ field: String, _ keys: [String], extending selector: MetaV1.LabelSelector?
+  ) {
+    if !keys.isEmpty, selector == nil { forbidden(field, "needs a labelSelector") }
+    each(field, keys) { $0.invalid(nil, $1, NameSyntax.validateQualifiedName($1)) }
   }
 
-  private mutating func podAffinityTerm(_ term: JSONObject) {
-    ifObject("labelSelector", of: term) { $0.labelSelector($1) }
-    ifObject("namespaceSelector", of: term) { $0.labelSelector($1) }
-    for field in ["matchLabelKeys", "mismatchLabelKeys"] { labelKeys(field, of: term) }
+  private mutating func podAffinityTerm(_ term: CoreV1.PodAffinityTerm) {
+    ifObject("labelSelector", term.labelSelector) { $0.labelSelector($1) }
+    ifObject("namespaceSelector", term.namespaceSelector) { $0.labelSelector($1) }
+    labelKeys("matchLabelKeys", term.matchLabelKeys, extending: term.labelSelector)
+    labelKeys("mismatchLabelKeys", term.mismatchLabelKeys, extending: term.labelSelector)
     // These errors have the path of the field, not of the element.
-    for case .string(let namespace) in term["namespaces"]?.array ?? [] {
+    for namespace in term.namespaces {
       invalid("namespace", namespace, NameSyntax.validateLabel(namespace))
     }
-    if (term["topologyKey"]?.string ?? "").isEmpty {
-      required("topologyKey", "can not be empty")
-    }
-    labelName("topologyKey", of: term)
+    if term.topologyKey.isEmpty { required("topologyKey", "can not be empty") }
+    labelName("topologyKey", term.topologyKey)
   }
 
-  mutating func topologySpread(_ constraints: JSONObject) {
+  mutating func topologySpread(_ spec: CoreV1.PodSpec) {
     var seen: Set<[String]> = []
-    each("topologySpreadConstraints", of: constraints) { validator, constraint, _ in
-      let skew = constraint["maxSkew"]?.int64 ?? 0
+    each("topologySpreadConstraints", spec.topologySpreadConstraints) { validator, constraint in
+      let skew = constraint.maxSkew
       if skew <= 0 { validator.invalid("maxSkew", skew, "must be greater than zero") }
-      if (constraint["topologyKey"]?.string ?? "").isEmpty {
+      if constraint.topologyKey.isEmpty {
         validator.required("topologyKey", "can not be empty")
       } else {
-        validator.labelName("topologyKey", of: constraint)
+        validator.labelName("topologyKey", constraint.topologyKey)
       }
-      let unsatisfiable = constraint["whenUnsatisfiable"]?.string ?? ""
+      let unsatisfiable = constraint.whenUnsatisfiable
       let supported = ["DoNotSchedule", "ScheduleAnyway"]
       if !supported.contains(unsatisfiable) {
         validator.unsupported("whenUnsatisfiable", unsatisfiable, supported)
       }
-      let key = constraint["topologyKey"]?.string ?? ""
+      let key = constraint.topologyKey
       if !seen.insert([key, unsatisfiable]).inserted {
         validator.duplicate("{topologyKey, whenUnsatisfiable}", "{\(key), \(unsatisfiable)}")
       }
-      if let domains = constraint["minDomains"]?.int64 {
+      if let domains = constraint.minDomains {
         if domains <= 0 { validator.invalid("minDomains", domains, "must be greater than zero") }
         if unsatisfiable != "DoNotSchedule" {
           validator.invalid(
@@ -147,30 +149,28 @@ extension Validator {
             "can only use minDomains if whenUnsatisfiable=DoNotSchedule, not \(unsatisfiable)")
         }
       }
-      validator.ifObject("labelSelector", of: constraint) { $0.labelSelector($1) }
-      validator.labelKeys("matchLabelKeys", of: constraint)
-      for field in ["nodeAffinityPolicy", "nodeTaintsPolicy"] {
-        validator.oneOf(["Honor", "Ignore"], field, of: constraint)
-      }
+      validator.ifObject("labelSelector", constraint.labelSelector) { $0.labelSelector($1) }
+      validator.labelKeys(
+        "matchLabelKeys", constraint.matchLabelKeys, extending: constraint.labelSelector)
+      validator.oneOf(["Honor", "Ignore"], "nodeAffinityPolicy", constraint.nodeAffinityPolicy)
+      validator.oneOf(["Honor", "Ignore"], "nodeTaintsPolicy", constraint.nodeTaintsPolicy)
     }
   }
 
   static let taintEffects = ["NoSchedule", "PreferNoSchedule", "NoExecute"]
 
-  mutating func tolerations(of spec: JSONObject) {
-    each("tolerations", of: spec) { validator, toleration, _ in
-      let key = toleration["key"]?.string ?? ""
-      let operation = toleration["operator"]?.string ?? ""
-      let value = toleration["value"]?.string ?? ""
-      let effect = toleration["effect"]?.string ?? ""
-      if !key.isEmpty { validator.labelName("key", of: toleration) }
+  mutating func tolerations(_ tolerations: [CoreV1.Toleration]) {
+    each("tolerations", tolerations) { validator, toleration in
+      let (key, operation) = (toleration.key, toleration.operator)
+      let (value, effect) = (toleration.value, toleration.effect)
+      if !key.isEmpty { validator.labelName("key", key) }
       if key.isEmpty, operation != "Exists" {
         validator.invalid(
           "operator", operation,
           "operator must be Exists when `key` is empty, which means \"match all values and all "
             + "keys\"")
       }
-      if toleration["tolerationSeconds"]?.int64 != nil, effect != "NoExecute" {
+      if toleration.tolerationSeconds != nil, effect != "NoExecute" {
         validator.invalid(
           "effect", effect, "effect must be 'NoExecute' when `tolerationSeconds` is set")
       }

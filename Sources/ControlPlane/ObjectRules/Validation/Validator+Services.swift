@@ -9,11 +9,11 @@ extension Validator {
   private static let policies = ["Cluster", "Local"]
 
   mutating func service(_ object: JSONObject) {
-    let spec = ServiceSpecFields(object["spec"]?.object ?? JSONObject())
+    let spec = ServiceSpecFields(CoreV1.Service(object).spec.json)
     within("spec") { validator in
       validator.serviceType(spec)
       validator.servicePorts(spec)
-      validator.labels("selector", of: spec.json)
+      validator.labels("selector", spec.fields.selector)
       validator.sessionAffinity(spec)
       validator.clusterAddresses(spec)
       validator.externalAddresses(spec)
@@ -29,8 +29,8 @@ extension Validator {
     if spec.ports.isEmpty, !spec.isHeadless, spec.type != "ExternalName" { required("ports") }
     switch spec.type {
     case "LoadBalancer", "NodePort":
-      for (position, port) in spec.ports.enumerated()
-      where spec.type == "LoadBalancer" && port["port"]?.int64 == 10250 {
+      for (position, port) in spec.fields.ports.enumerated()
+      where spec.type == "LoadBalancer" && port.port == 10250 {
         invalid(
           "ports[\(position)].port", 10250,
           "may not expose port 10250 externally since it is used by kubelet")
@@ -41,12 +41,10 @@ extension Validator {
       }
     case "ExternalName":
       let detail = "may not be set for ExternalName services"
-      for field in ["clusterIPs", "ipFamilies"]
-      where !(spec.json[field]?.array ?? []).isEmpty {
-        forbidden(field, detail)
-      }
-      if spec.json["ipFamilyPolicy"]?.string != nil { forbidden("ipFamilyPolicy", detail) }
-      let name = spec.json["externalName"]?.string ?? ""
+      if !spec.addresses.isEmpty { forbidden("clusterIPs", detail) }
+      if !spec.families.isEmpty { forbidden("ipFamilies", detail) }
+      if spec.fields.ipFamilyPolicy != nil { forbidden("ipFamilyPolicy", detail) }
+      let name = spec.fields.externalName
       if name.isEmpty { return required("externalName") }
       let domain = name.hasSuffix(bytes: ".") ? String(name.dropLast()) : name
       invalid("externalName", domain, NameSyntax.validateSubdomain(domain))
@@ -57,47 +55,45 @@ extension Validator {
   private mutating func servicePorts(_ spec: ServiceSpecFields) {
     var names: Set<String> = []
     var seen: Set<String> = []
-    each("ports", of: spec.json) { validator, port, _ in
-      let name = port["name"]?.string ?? ""
-      if name.isEmpty {
+    each("ports", spec.fields.ports) { validator, port in
+      if port.name.isEmpty {
         if spec.ports.count > 1 { validator.required("name") }
       } else {
-        validator.invalid("name", name, NameSyntax.validatePlainLabel(name))
-        if !names.insert(name).inserted { validator.duplicate("name", name) }
+        validator.invalid("name", port.name, NameSyntax.validatePlainLabel(port.name))
+        if !names.insert(port.name).inserted { validator.duplicate("name", port.name) }
       }
-      validator.portNumber("port", port["port"]?.int64 ?? 0)
-      validator.requiredOneOf(Self.protocols, "protocol", of: port)
-      validator.portNumberOrName("targetPort", of: port)
-      validator.qualifiedName("appProtocol", of: port)
-      let pair = "\(port["protocol"]?.string ?? "") \(port["port"]?.int64 ?? 0)"
+      validator.portNumber("port", port.port)
+      validator.requiredOneOf(Self.protocols, "protocol", port.protocol)
+      validator.portNumberOrName("targetPort", port.targetPort)
+      validator.qualifiedName("appProtocol", port.appProtocol)
+      let pair = "\(port.protocol) \(port.port)"
       if !seen.insert(pair).inserted {
-        validator.report(
-          .duplicate, value: GoText.structure("core.ServicePort", .object(port)))
+        validator.report(.duplicate, value: GoText.structure("core.ServicePort", port.value))
       }
     }
   }
 
   /// Validates a port number or name. A missing port counts as 0.
-  mutating func portNumberOrName(_ field: String, of parent: JSONObject) {
-    switch IntOrString(json: parent[field]) ?? .int(0) {
+  mutating func portNumberOrName(_ field: String, _ port: IntOrString?) {
+    switch port ?? .int(0) {
     case .int(let number): portNumber(field, Int64(number))
     case .string(let text): invalid(field, text, NameSyntax.validatePortName(text))
     }
   }
 
-  mutating func qualifiedName(_ field: String, of parent: JSONObject) {
-    guard let name = parent[field]?.string else { return }
+  mutating func qualifiedName(_ field: String, _ name: String?) {
+    guard let name else { return }
     invalid(field, name, NameSyntax.validateQualifiedName(name))
   }
 
   private mutating func sessionAffinity(_ spec: ServiceSpecFields) {
-    requiredOneOf(["ClientIP", "None"], "sessionAffinity", of: spec.json)
-    guard spec.json["sessionAffinity"] == "ClientIP" else { return }
+    requiredOneOf(["ClientIP", "None"], "sessionAffinity", spec.fields.sessionAffinity)
+    guard spec.fields.sessionAffinity == "ClientIP" else { return }
     let detail = "when session affinity type is ClientIP"
-    guard let client = spec.json["sessionAffinityConfig"]?["clientIP"] else {
+    guard let client = spec.fields.sessionAffinityConfig?.clientIP else {
       return required("sessionAffinityConfig", detail)
     }
-    guard let seconds = client["timeoutSeconds"]?.int64 else {
+    guard let seconds = client.timeoutSeconds else {
       return required("sessionAffinityConfig.clientIP.timeoutSeconds", detail)
     }
     if !(1...86_400).contains(seconds) {
@@ -108,7 +104,7 @@ extension Validator {
   }
 
   private mutating func externalAddresses(_ spec: ServiceSpecFields) {
-    eachString("externalIPs", of: spec.json) { validator, address in
+    each("externalIPs", spec.fields.externalIPs) { validator, address in
       if !AddressSyntax.isAddress(address) { return validator.invalidAddress(address) }
       validator.nonSpecialAddress(address)
     }
@@ -141,12 +137,13 @@ extension Validator {
 
   private mutating func nodePorts(_ spec: ServiceSpecFields) {
     var seen: Set<String> = []
-    each("ports", of: spec.json) { validator, port, _ in
-      guard let number = port["nodePort"]?.int64, number != 0 else { return }
+    each("ports", spec.fields.ports) { validator, port in
+      let number = port.nodePort
+      guard number != 0 else { return }
       if spec.type == "ClusterIP" {
         validator.forbidden("nodePort", "may not be used when `type` is 'ClusterIP'")
       }
-      if !seen.insert("\(port["protocol"]?.string ?? "") \(number)").inserted {
+      if !seen.insert("\(port.protocol) \(number)").inserted {
         validator.report(.duplicate, "nodePort", value: String(number))
       }
     }
@@ -156,15 +153,15 @@ extension Validator {
     let isBalanced = spec.type == "LoadBalancer"
     // Kubernetes capitalizes this field name in errors.
     let ranges = "LoadBalancerSourceRanges"
-    let networks = spec.json["loadBalancerSourceRanges"]?.array ?? []
+    let networks = spec.fields.loadBalancerSourceRanges
     if !networks.isEmpty, !isBalanced { forbidden(ranges, Self.onlyLoadBalancers) }
     for (position, network) in networks.enumerated() {
-      let text = network.string ?? ""
-      let trimmed = text.trimmingSpaces
+      let trimmed = network.trimmingSpaces
       if !AddressSyntax.isNetwork(trimmed) { invalidNetwork(trimmed, "\(ranges)[\(position)]") }
     }
-    let field = "allocateLoadBalancerNodePorts"
-    if spec.json[field]?.bool != nil, !isBalanced { forbidden(field, Self.onlyLoadBalancers) }
+    if spec.fields.allocateLoadBalancerNodePorts != nil, !isBalanced {
+      forbidden("allocateLoadBalancerNodePorts", Self.onlyLoadBalancers)
+    }
     loadBalancerClass(spec)
   }
 
@@ -173,24 +170,25 @@ extension Validator {
   }
 
   private mutating func loadBalancerClass(_ spec: ServiceSpecFields) {
-    guard spec.json["loadBalancerClass"]?.string != nil else { return }
+    guard let name = spec.fields.loadBalancerClass else { return }
     if spec.type == "LoadBalancer" {
-      qualifiedName("loadBalancerClass", of: spec.json)
+      qualifiedName("loadBalancerClass", name)
     } else {
       forbidden("loadBalancerClass", Self.onlyLoadBalancers)
     }
   }
 
   private mutating func trafficPolicies(_ spec: ServiceSpecFields) {
-    let external = spec.json["externalTrafficPolicy"]?.string ?? ""
+    let external = spec.fields.externalTrafficPolicy
     if spec.isExternallyAccessible {
-      requiredOneOf(Self.policies, "externalTrafficPolicy", of: spec.json)
+      requiredOneOf(Self.policies, "externalTrafficPolicy", external)
     } else if !external.isEmpty {
       invalid(
         "externalTrafficPolicy", external,
         "may only be set for externally-accessible services")
     }
-    if let port = spec.json["healthCheckNodePort"]?.int64, port != 0 {
+    let port = spec.fields.healthCheckNodePort
+    if port != 0 {
       if spec.needsHealthPort {
         portNumber("healthCheckNodePort", port)
       } else {
@@ -199,23 +197,24 @@ extension Validator {
           "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'")
       }
     }
-    oneOf(Self.policies, "internalTrafficPolicy", of: spec.json)
+    oneOf(Self.policies, "internalTrafficPolicy", spec.fields.internalTrafficPolicy)
     oneOf(
-      ["PreferClose", "PreferSameNode", "PreferSameZone"], "trafficDistribution", of: spec.json)
+      ["PreferClose", "PreferSameNode", "PreferSameZone"], "trafficDistribution",
+      spec.fields.trafficDistribution)
   }
 
   // MARK: - Updates
 
   mutating func serviceUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    let spec = ServiceSpecFields(object["spec"]?.object ?? JSONObject())
-    let before = ServiceSpecFields(old["spec"]?.object ?? JSONObject())
+    let spec = ServiceSpecFields(CoreV1.Service(object).spec.json)
+    let before = ServiceSpecFields(CoreV1.Service(old).spec.json)
     within("spec") { validator in
       validator.changedAddresses(spec, replacing: before)
       if spec.type == "LoadBalancer", before.type == "LoadBalancer",
-        spec.json["loadBalancerClass"] != before.json["loadBalancerClass"]
+        spec.fields.loadBalancerClass != before.fields.loadBalancerClass
       {
         validator.invalid(
-          "loadBalancerClass", spec.json["loadBalancerClass"]?.string ?? "",
+          "loadBalancerClass", spec.fields.loadBalancerClass ?? "",
           "may not change once set")
       }
       // Kubernetes validates this twice for an update.

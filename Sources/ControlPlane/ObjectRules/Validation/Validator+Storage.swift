@@ -8,8 +8,7 @@ extension Validator {
     "ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod",
   ]
 
-  private mutating func accessModes(of spec: JSONObject, _ missingMessage: String) {
-    let modes = (spec["accessModes"]?.array ?? []).compactMap(\.string)
+  private mutating func accessModes(_ modes: [String], _ missingMessage: String) {
     if modes.isEmpty { required("accessModes", missingMessage) }
     for mode in modes where !Self.accessModes.contains(mode) {
       unsupported("accessModes", mode, Self.accessModes)
@@ -19,32 +18,32 @@ extension Validator {
     }
   }
 
-  private mutating func className(of spec: JSONObject) {
-    guard let name = spec["storageClassName"]?.string, !name.isEmpty else { return }
-    invalid("storageClassName", name, NameSyntax.validateSubdomain(name))
+  private mutating func className(_ name: String) {
+    if !name.isEmpty { subdomain("storageClassName", name) }
   }
 
   // MARK: - PersistentVolumeClaim
 
   mutating func persistentVolumeClaim(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
+    let spec = CoreV1.PersistentVolumeClaim(object).spec
     within("spec") { $0.claimSpec(spec) }
   }
 
-  mutating func claimSpec(_ spec: JSONObject) {
-    accessModes(of: spec, "at least 1 access mode is required")
-    ifObject("selector", of: spec) { $0.labelSelector($1) }
-    let storage = spec["resources"]?["requests"]?["storage"]
-    if let storage {
+  mutating func claimSpec(_ spec: CoreV1.PersistentVolumeClaimSpec) {
+    accessModes(spec.accessModes, "at least 1 access mode is required")
+    ifObject("selector", spec.selector) { $0.labelSelector($1) }
+    if let storage = spec.resources.requests["storage"] {
       positive("resources[storage]", storage)
     } else {
       required("resources[storage]")
     }
-    className(of: spec)
-    oneOf(["Block", "Filesystem"], "volumeMode", of: spec)
-    if spec["volumeAttributesClassName"] != "" { subdomain("volumeAttributesClassName", of: spec) }
+    className(spec.storageClassName ?? "")
+    oneOf(["Block", "Filesystem"], "volumeMode", spec.volumeMode)
+    if spec.volumeAttributesClassName != "" {
+      subdomain("volumeAttributesClassName", spec.volumeAttributesClassName)
+    }
     for field in ["dataSource", "dataSourceRef"] {
-      ifObject(field, of: spec) { validator, source in
+      ifObject(field, of: spec.json) { validator, source in
         guard (source["apiGroup"]?.string ?? "").isEmpty else {
           return validator.typedReference(source)
         }
@@ -52,17 +51,15 @@ extension Validator {
         validator.requiredTexts(["name"], of: source)
       }
     }
-    if let source = spec["dataSource"]?.object, let reference = spec["dataSourceRef"]?.object,
-      ["apiGroup", "kind", "name"].contains(where: { source[$0]?.string != reference[$0]?.string })
+    if let source = spec.dataSource, let reference = spec.dataSourceRef,
+      ["apiGroup", "kind", "name"].contains(where: { source.json[$0] != reference.json[$0] })
     {
       forbidden("dataSource", "must be equal to dataSourceRef")
     }
   }
 
-  private mutating func positive(_ field: String, _ value: JSONValue) {
-    guard let quantity = Quantity(json: value), quantity.isZero || quantity.isNegative else {
-      return
-    }
+  private mutating func positive(_ field: String?, _ quantity: Quantity) {
+    guard quantity.isZero || quantity.isNegative else { return }
     invalid(field, quantity.description, "must be greater than zero")
   }
 
@@ -72,35 +69,32 @@ extension Validator {
     """
 
   mutating func claimUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    var spec = object["spec"]?.object ?? JSONObject()
-    let before = old["spec"]?.object ?? JSONObject()
-    claimClassUpdate(object, replacing: old)
+    let (claim, former) = (CoreV1.PersistentVolumeClaim(object), CoreV1.PersistentVolumeClaim(old))
+    var spec = claim.spec
+    let before = former.spec
+    claimClassUpdate(claim, replacing: former)
     guard spec != before else { return }
-    if (before["volumeName"]?.string ?? "").isEmpty { spec["volumeName"] = before["volumeName"] }
-    if object["status"]?["phase"]?.string == "Bound" {
-      if spec["resources"]?["requests"]?.object != nil {
-        spec.edit("resources") { resources in
-          resources.edit("requests") { requests in
-            requests["storage"] = before["resources"]?["requests"]?["storage"]
-          }
+    if before.volumeName.isEmpty { spec.json["volumeName"] = before.json["volumeName"] }
+    if claim.status.phase == "Bound" {
+      if spec.resources.json["requests"]?.object != nil {
+        // The JSON is copied, because a quantity would be written in its canonical form.
+        spec.resources.json.edit("requests") {
+          $0["storage"] = before.resources.requests.json["storage"]
         }
       }
-      spec["volumeAttributesClassName"] = before["volumeAttributesClassName"]
+      spec.volumeAttributesClassName = before.volumeAttributesClassName
     }
     // A claim that was created before a default class existed may get one later.
-    if before["storageClassName"]?.string == nil, (before["volumeName"]?.string ?? "").isEmpty {
-      spec["storageClassName"] = before["storageClassName"]
-    }
+    if before.storageClassName == nil, before.volumeName.isEmpty { spec.storageClassName = nil }
     if spec != before {
       // Kubernetes appends a diff here, whose format is not part of the API.
-      let names = Set((spec.members + before.members).map(\.name)).sorted()
-      let changed = names.filter { spec[$0] != before[$0] }
+      let names = Set((spec.json.members + before.json.members).map(\.name)).sorted()
+      let changed = names.filter { spec.json[$0] != before.json[$0] }
       forbidden("spec", Self.claimImmutableMessage + "\n" + changed.joined(separator: ", ") + "\n")
     }
-    func size(_ json: JSONValue?) -> Quantity { Quantity(json: json) ?? .zero }
-    let requested = size(object["spec"]?["resources"]?["requests"]?["storage"])
-    if requested < size(before["resources"]?["requests"]?["storage"]),
-      requested <= size(object["status"]?["capacity"]?["storage"])
+    let requested = claim.spec.resources.requests["storage"] ?? .zero
+    if requested < before.resources.requests["storage"] ?? .zero,
+      requested <= claim.status.capacity["storage"] ?? .zero
     {
       forbidden(
         "spec.resources.requests.storage", "field can not be less than status.capacity")
@@ -109,14 +103,13 @@ extension Validator {
 
   /// Quotas count a claim under the class in its beta annotation, so the annotation may only move
   /// to the spec.
-  private mutating func claimClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  private mutating func claimClassUpdate(
+    _ claim: CoreV1.PersistentVolumeClaim, replacing old: CoreV1.PersistentVolumeClaim
+  ) {
     let name = "volume.beta.kubernetes.io/storage-class"
-    let before = old["metadata"]?["annotations"]?[name]
-    let after = object["metadata"]?["annotations"]?[name]
-    guard after != before, after != nil || object["spec"]?["storageClassName"] != before else {
-      return
-    }
-    invalid("metadata.annotations.\(name)", after?.string ?? "", "field is immutable")
+    let (before, after) = (old.metadata.annotations[name], claim.metadata.annotations[name])
+    guard after != before, after != nil || claim.spec.storageClassName != before else { return }
+    invalid("metadata.annotations.\(name)", after ?? "", "field is immutable")
   }
 
   // MARK: - PersistentVolume
@@ -129,65 +122,56 @@ extension Validator {
   ]
 
   mutating func persistentVolume(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
+    let spec = CoreV1.PersistentVolume(object).spec
     within("spec") { validator in
-      validator.accessModes(of: spec, "")
+      validator.accessModes(spec.accessModes, "")
       validator.capacity(of: spec)
-      if let policy = spec["persistentVolumeReclaimPolicy"]?.string, !policy.isEmpty {
-        validator.oneOf(
-          ["Delete", "Recycle", "Retain"], "persistentVolumeReclaimPolicy", of: spec)
+      let policy = spec.persistentVolumeReclaimPolicy
+      if !policy.isEmpty {
+        validator.oneOf(["Delete", "Recycle", "Retain"], "persistentVolumeReclaimPolicy", policy)
       }
       validator.volumeSource(of: spec)
-      if spec["persistentVolumeReclaimPolicy"] == "Recycle",
-        spec["hostPath"]?["path"]?.string == "/"
-      {
+      if policy == "Recycle", spec.hostPath?.path == "/" {
         validator.forbidden(
           "persistentVolumeReclaimPolicy", "may not be 'recycle' for a hostPath mount of '/'")
       }
-      validator.className(of: spec)
-      validator.subdomain("volumeAttributesClassName", of: spec)
-      if spec["volumeAttributesClassName"]?.string != nil, spec["csi"]?.object == nil {
+      validator.className(spec.storageClassName)
+      validator.subdomain("volumeAttributesClassName", spec.volumeAttributesClassName)
+      if spec.volumeAttributesClassName != nil, spec.csi == nil {
         validator.required("csi", "volumeAttributesClassName needs a CSI volume")
       }
-      validator.ifObject("nodeAffinity", of: spec) { validator, affinity in
-        validator.within("required") {
-          $0.nodeSelector(affinity["required"]?.object ?? JSONObject())
-        }
+      if let affinity = spec.nodeAffinity {
+        validator.within("nodeAffinity.required") { $0.nodeSelector(affinity.required ?? .empty) }
       }
-      validator.oneOf(["Block", "Filesystem"], "volumeMode", of: spec)
+      validator.oneOf(["Block", "Filesystem"], "volumeMode", spec.volumeMode)
     }
   }
 
-  private mutating func capacity(of spec: JSONObject) {
-    let capacity = spec["capacity"]?.object ?? JSONObject()
+  private mutating func capacity(of spec: CoreV1.PersistentVolumeSpec) {
+    let capacity = spec.capacity
     if capacity.isEmpty { required("capacity") }
-    if capacity["storage"] == nil || capacity.members.count > 1 {
+    if capacity["storage"] == nil || capacity.json.members.count > 1 {
       report(
-        .unsupported, "capacity", value: GoText.structure("core.ResourceList", spec["capacity"]),
+        .unsupported, "capacity", value: GoText.structure("core.ResourceList", spec.capacity.value),
         Self.supported(["storage"]))
     }
     within("capacity") { validator in
-      for member in capacity.members {
-        validator.within(key: member.name) { validator in
-          guard let quantity = Quantity(json: member.value),
-            quantity.isZero || quantity.isNegative
-          else { return }
-          validator.invalid(nil, quantity.description, "must be greater than zero")
-        }
+      for (name, quantity) in capacity.entries {
+        validator.within(key: name) { $0.positive(nil, quantity) }
       }
     }
   }
 
-  private mutating func volumeSource(of spec: JSONObject) {
+  private mutating func volumeSource(of spec: CoreV1.PersistentVolumeSpec) {
     var count = 0
     for field in Self.volumeSources {
-      guard let source = spec[field]?.object else { continue }
+      guard let source = spec.json[field]?.object else { continue }
       count += 1
       guard count == 1 else {
         forbidden(field, "may not specify more than 1 volume type")
         continue
       }
-      if field == "local", spec["nodeAffinity"]?["required"]?.object == nil {
+      if field == "local", spec.nodeAffinity?.required == nil {
         required("nodeAffinity", "Local volume requires node affinity")
       }
       within(field) { $0.persistentSource(field, source) }
@@ -199,17 +183,18 @@ extension Validator {
     switch field {
     case "hostPath", "nfs": volumeSource(field, source)
     case "local":
-      let path = source["path"]?.string ?? ""
+      let path = CoreV1.LocalVolumeSource(source).path
       if path.isEmpty { required("path") } else { noBacksteps("path", path) }
     case "csi":
-      let driver = source["driver"]?.string ?? ""
-      driverName("driver", driver)
-      if (source["volumeHandle"]?.string ?? "").isEmpty { required("volumeHandle") }
+      let csi = CoreV1.CSIPersistentVolumeSource(source)
+      driverName("driver", csi.driver)
+      if csi.volumeHandle.isEmpty { required("volumeHandle") }
       for member in source.members where member.name.hasSuffix(bytes: "SecretRef") {
         ifObject(member.name, of: source) { validator, secret in
           validator.requiredTexts(["name"], of: secret)
-          validator.subdomain("name", of: secret)
-          validator.requiredLabel(secret["namespace"]?.string ?? "", "namespace")
+          validator.subdomain("name", secret["name"]?.string)
+          validator.requiredName(
+            "namespace", CoreV1.SecretReference(secret).namespace, NameSyntax.validateLabel)
         }
       }
     default: break
@@ -227,25 +212,21 @@ extension Validator {
   }
 
   mutating func volumeUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    var spec = object["spec"]?.object ?? JSONObject()
+    var spec = CoreV1.PersistentVolume(object).spec
+    let before = CoreV1.PersistentVolume(old).spec
     // An existing volume needs this secret before it can be expanded.
-    let secret = "controllerExpandSecretRef"
-    if spec["csi"]?[secret] != nil, old["spec"]?["csi"]?[secret] == nil {
-      spec.edit("csi") { $0[secret] = nil }
-    }
-    let changed = Self.volumeSources.filter { spec[$0] != old["spec"]?[$0] }
+    if before.csi?.controllerExpandSecretRef == nil { spec.csi?.controllerExpandSecretRef = nil }
+    let changed = Self.volumeSources.filter { spec.json[$0] != before.json[$0] }
     if !changed.isEmpty {
       forbidden(
         "spec.persistentvolumesource",
         "spec.persistentvolumesource is immutable after creation\n"
           + changed.joined(separator: ", ") + "\n")
     }
-    if let mode = object["spec"]?["volumeMode"]?.string,
-      mode != old["spec"]?["volumeMode"]?.string
-    {
+    if let mode = spec.volumeMode, mode != before.volumeMode {
       invalid("spec.volumeMode", mode, "field is immutable")
     }
-    if let affinity = old["spec"]?["nodeAffinity"], affinity != object["spec"]?["nodeAffinity"] {
+    if let affinity = before.nodeAffinity, affinity != spec.nodeAffinity {
       forbidden("spec.nodeAffinity", "field is immutable")
     }
   }

@@ -5,21 +5,22 @@ import Objects
 /// Validates the kinds of storage.k8s.io/v1.
 extension Validator {
   mutating func storageClass(_ object: JSONObject) {
-    let provisioner = object["provisioner"]?.string ?? ""
-    if provisioner.isEmpty {
+    let storageClass = StorageV1.StorageClass(object)
+    if storageClass.provisioner.isEmpty {
       required("provisioner")
     } else {
       invalid(
-        "provisioner", provisioner,
-        NameSyntax.validateQualifiedName(provisioner.lowercased()))
+        "provisioner", storageClass.provisioner,
+        NameSyntax.validateQualifiedName(storageClass.provisioner.lowercased()))
     }
     parameterNames(of: object)
-    oneOf(["Delete", "Retain"], "reclaimPolicy", of: object)
-    oneOf(["Immediate", "WaitForFirstConsumer"], "volumeBindingMode", of: object)
-    each("allowedTopologies", of: object) { validator, term, _ in
-      validator.each("matchLabelExpressions", of: term) { validator, expression, _ in
-        validator.labelName("key", of: expression)
-        validator.requiredLists(["values"], of: expression)
+    oneOf(["Delete", "Retain"], "reclaimPolicy", storageClass.reclaimPolicy)
+    oneOf(
+      ["Immediate", "WaitForFirstConsumer"], "volumeBindingMode", storageClass.volumeBindingMode)
+    each("allowedTopologies", storageClass.allowedTopologies) { validator, term in
+      validator.each("matchLabelExpressions", term.matchLabelExpressions) { validator, expression in
+        validator.labelName("key", expression.key)
+        if expression.values.isEmpty { validator.required("values") }
       }
     }
   }
@@ -29,17 +30,17 @@ extension Validator {
   }
 
   mutating func storageClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    // The built-in class is recreated as soon as it is deleted, so only an update can replace it.
+    let (after, before) = (StorageV1.StorageClass(object), StorageV1.StorageClass(old))
+    // The built-in class  is recreated as soon as it is deleted, so only an update can replace it.
     let isBuiltIn =
-      old["metadata"]?["name"]?.string == DefaultStorageClass.builtIn
-      && old["provisioner"]?.string == DefaultStorageClass.builtInProvisioner
-    if isBuiltIn, object["provisioner"] != old["provisioner"] { return }
+      before.metadata.name == DefaultStorageClass.builtIn
+      && before.provisioner == DefaultStorageClass.builtInProvisioner
+    if isBuiltIn, after.provisioner != before.provisioner { return }
     for field in ["parameters", "provisioner", "reclaimPolicy"] where object[field] != old[field] {
       forbidden(field, "updates to \(field) are forbidden.")
     }
-    if object["volumeBindingMode"] != old["volumeBindingMode"] {
-      invalid(
-        "volumeBindingMode", object["volumeBindingMode"]?.string ?? "", "field is immutable")
+    if after.volumeBindingMode != before.volumeBindingMode {
+      invalid("volumeBindingMode", after.volumeBindingMode ?? "", "field is immutable")
     }
   }
 
@@ -58,19 +59,19 @@ extension Validator {
   }
 
   mutating func csiDriver(_ object: JSONObject) {
-    driverName("metadata.name", object["metadata"]?["name"]?.string ?? "")
+    driverName("metadata.name", StorageV1.CSIDriver(object).metadata.name)
     within("spec") { validator in
-      let spec = object["spec"]?.object ?? JSONObject()
-      validator.eachString("volumeLifecycleModes", of: spec) { validator, mode in
+      let spec = StorageV1.CSIDriver(object).spec
+      validator.each("volumeLifecycleModes", spec.volumeLifecycleModes) { validator, mode in
         let supported = ["Ephemeral", "Persistent"]
         if !supported.contains(mode) { validator.unsupported(nil, mode, supported) }
       }
       validator.oneOf(
-        ["ReadWriteOnceWithFSType", "None", "File"], "fsGroupPolicy", of: spec)
+        ["ReadWriteOnceWithFSType", "None", "File"], "fsGroupPolicy", spec.fsGroupPolicy)
       var audiences: Set<String> = []
-      validator.each("tokenRequests", of: spec) { validator, request, _ in
-        validator.inRange(600...1 << 32, "expirationSeconds", of: request)
-        let audience = request["audience"]?.string ?? ""
+      validator.each("tokenRequests", spec.tokenRequests) { validator, request in
+        validator.inRange(600...1 << 32, "expirationSeconds", of: request.json)
+        let audience = request.audience
         if !audiences.insert(audience).inserted { validator.duplicate("audience", audience) }
       }
     }
@@ -87,34 +88,32 @@ extension Validator {
   mutating func csiNode(_ object: JSONObject) {
     var names: Set<String> = []
     within("spec") { validator in
-      validator.each("drivers", of: object["spec"]?.object ?? JSONObject()) {
-        validator, driver, _ in
-        let name = driver["name"]?.string ?? ""
-        validator.driverName("name", name)
-        validator.requiredTexts(["nodeID"], of: driver)
-        validator.ifObject("allocatable", of: driver) { $0.nonnegative("count", of: $1) }
-        validator.eachString("topologyKeys", of: driver) {
+      validator.each("drivers", StorageV1.CSINode(object).spec.drivers) { validator, driver in
+        validator.driverName("name", driver.name)
+        if driver.nodeID.isEmpty { validator.required("nodeID") }
+        validator.nonnegative("allocatable.count", driver.allocatable?.count)
+        validator.each("topologyKeys", driver.topologyKeys) {
           $0.invalid(nil, $1, NameSyntax.validateQualifiedName($1))
         }
-        if !names.insert(name).inserted { validator.duplicate("name", name) }
+        if !names.insert(driver.name).inserted { validator.duplicate("name", driver.name) }
       }
     }
   }
 
   mutating func volumeAttachment(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
+    let spec = StorageV1.VolumeAttachment(object).spec
     within("spec") { validator in
-      validator.driverName("attacher", spec["attacher"]?.string ?? "")
-      let source = spec["source"]?.object ?? JSONObject()
+      validator.driverName("attacher", spec.attacher)
+      let source = spec.source
       validator.within("source") { validator in
-        _ = validator.exactlyOne(of: ["inlineVolumeSpec", "persistentVolumeName"], in: source)
-        validator.subdomain("persistentVolumeName", of: source)
-        validator.ifObject("inlineVolumeSpec", of: source) { validator, volume in
-          validator.requiredLists(["accessModes"], of: volume)
-          if volume["csi"]?.object == nil { validator.required("csi") }
+        _ = validator.exactlyOne(of: ["inlineVolumeSpec", "persistentVolumeName"], in: source.json)
+        validator.subdomain("persistentVolumeName", source.persistentVolumeName)
+        validator.ifObject("inlineVolumeSpec", source.inlineVolumeSpec) { validator, volume in
+          if volume.accessModes.isEmpty { validator.required("accessModes") }
+          if volume.csi == nil { validator.required("csi") }
         }
       }
-      let node = spec["nodeName"]?.string ?? ""
+      let node = spec.nodeName
       validator.invalid("nodeName", node, NameSyntax.validateSubdomain(node))
     }
   }
@@ -127,14 +126,15 @@ extension Validator {
   }
 
   mutating func csiStorageCapacity(_ object: JSONObject) {
-    let name = object["storageClassName"]?.string ?? ""
+    let capacity = StorageV1.CSIStorageCapacity(object)
+    let name = capacity.storageClassName
     invalid("storageClassName", name, NameSyntax.validateSubdomain(name))
     for field in ["capacity", "maximumVolumeSize"] {
       if let quantity = Quantity(json: object[field]), quantity.isNegative {
         invalid(field, quantity.description, "must be greater than or equal to 0")
       }
     }
-    ifObject("nodeTopology", of: object) { $0.labelSelector($1) }
+    ifObject("nodeTopology", capacity.nodeTopology) { $0.labelSelector($1) }
   }
 
   mutating func csiStorageCapacityUpdate(_ object: JSONObject, replacing old: JSONObject) {

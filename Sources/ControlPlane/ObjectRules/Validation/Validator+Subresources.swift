@@ -6,8 +6,8 @@ extension Validator {
   /// Validates a namespace's `spec.finalizers` (ValidateNamespaceFinalizeUpdate).
   mutating func namespaceFinalizers(_ object: JSONObject) {
     within("spec") { validator in
-      guard let spec = object["spec"]?.object else { return }
-      validator.eachString("finalizers", of: spec) { validator, finalizer in
+      validator.each("finalizers", CoreV1.Namespace(object).spec.finalizers) {
+        validator, finalizer in
         validator.invalid(nil, finalizer, NameSyntax.validateQualifiedName(finalizer))
         if !finalizer.utf8.contains(UInt8(ascii: "/")), finalizer != "kubernetes" {
           validator.invalid(
@@ -29,47 +29,45 @@ extension Validator {
   /// Ephemeral containers may be added, but never changed or removed
   /// (ValidatePodEphemeralContainersUpdate).
   mutating func ephemeralContainers(_ object: JSONObject, replacing old: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
+    let spec = CoreV1.Pod(object).spec
     let volumes = PodVolumeNames(of: spec)
-    let others = (spec["containers"]?.array ?? []) + (spec["initContainers"]?.array ?? [])
-    var names = Set(others.compactMap { $0["name"]?.string })
-    let targets = Set((spec["containers"]?.array ?? []).compactMap { $0["name"]?.string })
+    var names = Set((spec.containers + spec.initContainers).map(\.name))
+    let targets = Set(spec.containers.map(\.name))
     within("spec") { validator in
-      validator.each("ephemeralContainers", of: spec) { validator, container, _ in
-        validator.container(container, volumes: volumes)
-        let name = container["name"]?.string ?? ""
+      validator.each("ephemeralContainers", spec.ephemeralContainers) { validator, container in
+        validator.container(.init(container.json), volumes: volumes)
+        let name = container.name
         if !name.isEmpty, !names.insert(name).inserted { validator.duplicate("name", name) }
-        if let target = container["targetContainerName"]?.string, !target.isEmpty,
-          !targets.contains(target)
+        if !container.targetContainerName.isEmpty,
+          !targets.contains(container.targetContainerName)
         {
           validator.report(
-            .notFound, "targetContainerName", value: GoText.quoted(target))
+            .notFound, "targetContainerName", value: GoText.quoted(container.targetContainerName))
         }
-        for member in container.members where !Self.ephemeralFields.contains(member.name) {
+        for member in container.json.members where !Self.ephemeralFields.contains(member.name) {
           if member.name == "resources", member.value.object?.isEmpty == true { continue }
           validator.forbidden(member.name, "cannot be set for an Ephemeral Container")
         }
       }
-      validator.existingEphemeralContainers(spec, replacing: old["spec"]?.object ?? JSONObject())
+      validator.existingEphemeralContainers(spec, replacing: CoreV1.Pod(old).spec)
     }
   }
 
   private mutating func existingEphemeralContainers(
-    _ spec: JSONObject, replacing old: JSONObject
+    _ spec: CoreV1.PodSpec, replacing old: CoreV1.PodSpec
   ) {
-    let byName = Dictionary(grouping: spec["ephemeralContainers"]?.array ?? []) { $0["name"] }
-    for container in old["ephemeralContainers"]?.array ?? [] {
-      let name = container["name"]?.string ?? ""
-      guard let current = byName[container["name"]]?.first else {
+    let byName = Dictionary(grouping: spec.ephemeralContainers) { $0.name }
+    for container in old.ephemeralContainers {
+      guard let current = byName[container.name]?.first else {
         forbidden(
           "ephemeralContainers",
-          "existing ephemeral containers \(GoText.quoted(name)) may not be removed\n")
+          "existing ephemeral containers \(GoText.quoted(container.name)) may not be removed\n")
         continue
       }
       if current != container {
         forbidden(
           "ephemeralContainers",
-          "existing ephemeral containers \(GoText.quoted(name)) may not be changed\n")
+          "existing ephemeral containers \(GoText.quoted(container.name)) may not be changed\n")
       }
     }
   }
@@ -81,38 +79,39 @@ extension Validator {
   /// Only CPU and memory may change, and the pod's QoS class must stay the same
   /// (ValidatePodResize).
   mutating func resize(_ object: JSONObject, replacing old: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
-    let before = old["spec"]?.object ?? JSONObject()
-    guard before["resources"] == nil, spec["resources"] == nil else {
+    let (spec, before) = (CoreV1.Pod(object).spec, CoreV1.Pod(old).spec)
+    guard before.resources == nil, spec.resources == nil else {
       return forbidden("spec.resources", "pods with pod-level resources cannot be resized")
     }
-    let oldClass = PodDefaults.qosClass(of: before)
+    let oldClass = PodDefaults.qosClass(of: before.json)
     within("spec") { validator in
-      for list in ["containers", "initContainers"] {
-        let oldContainers = before[list]?.array ?? []
-        guard oldContainers.count == spec[list]?.array?.count ?? 0 else {
+      for ((list, new), (_, old)) in zip(spec.containerLists, before.containerLists) {
+        guard old.count == new.count else {
           validator.forbidden(list, "\(list) may not be added or removed on resize")
           continue
         }
-        validator.each(list, of: spec) {
-          $0.resize(container: $1, of: list, replacing: oldContainers[$2])
+        validator.each(list, Array(zip(new, old))) {
+          $0.resize(container: $1.0, of: list, replacing: $1.1)
         }
       }
     }
-    guard PodDefaults.qosClass(of: spec) != oldClass else { return }
+    guard PodDefaults.qosClass(of: spec.json) != oldClass else { return }
     invalid("spec", oldClass, "Pod QOS Class may not change as a result of resizing")
   }
 
-  private mutating func resize(container: JSONObject, of list: String, replacing old: JSONValue) {
-    guard container["name"] == old["name"] else {
+  private mutating func resize(
+    container: CoreV1.Container, of list: String, replacing old: CoreV1.Container
+  ) {
+    guard container.name == old.name else {
       return forbidden("name", "\(list) may not be renamed or reordered on resize")
     }
-    ifObject("resources", of: container) { $0.resources($1) }
     within("resources") { validator in
+      validator.resources(container.resources)
       var changesOthers = false
-      for field in ["requests", "limits"] {
-        let new = ResourceList(value: container["resources"]?[field])
-        let before = ResourceList(value: old["resources"]?[field])
+      for (field, new, before) in [
+        ("requests", container.resources.requests, old.resources.requests),
+        ("limits", container.resources.limits, old.resources.limits),
+      ] {
         if Self.resizable.contains(where: { before[$0] != nil && new[$0] == nil }) {
           validator.forbidden(field, "resource \(field) cannot be removed")
         }

@@ -14,10 +14,10 @@ extension Validator {
   ]
 
   /// Validates the volumes, and returns those that containers may use.
-  mutating func volumes(of spec: JSONObject) -> PodVolumeNames {
+  mutating func volumes(of spec: CoreV1.PodSpec) -> PodVolumeNames {
     var volumes = PodVolumeNames()
-    each("volumes", of: spec) { validator, volume, _ in
-      let name = volume["name"]?.string ?? ""
+    each("volumes", spec.volumes) { validator, volume in
+      let name = volume.name
       validator.source(of: volume)
       if name.isEmpty {
         validator.required("name")
@@ -25,15 +25,15 @@ extension Validator {
       }
       let messages = NameSyntax.validateLabel(name)
       validator.invalid("name", name, messages)
-      if messages.isEmpty, !volumes.insert(.object(volume)) { validator.duplicate("name", name) }
+      if messages.isEmpty, !volumes.insert(volume) { validator.duplicate("name", name) }
     }
     return volumes
   }
 
-  private mutating func source(of volume: JSONObject) {
+  private mutating func source(of volume: CoreV1.Volume) {
     var count = 0
     for field in Self.sources {
-      guard let source = volume[field]?.object else { continue }
+      guard let source = volume.json[field]?.object else { continue }
       count += 1
       guard count == 1 else {
         forbidden(field, "may not specify more than 1 volume type")
@@ -48,67 +48,68 @@ extension Validator {
   mutating func volumeSource(_ field: String, _ source: JSONObject) {
     switch field {
     case "emptyDir":
-      if let limit = Quantity(json: source["sizeLimit"]), limit.isNegative {
+      if let limit = CoreV1.EmptyDirVolumeSource(source).sizeLimit, limit.isNegative {
         forbidden("sizeLimit", "SizeLimit field must be a valid resource quantity")
       }
-    case "hostPath": hostPath(source)
+    case "hostPath": hostPath(.init(source))
     case "secret":
-      if (source["secretName"]?.string ?? "").isEmpty { required("secretName") }
-      files(of: source)
-    case "configMap":
-      if (source["name"]?.string ?? "").isEmpty { required("name") }
-      files(of: source)
+      if CoreV1.SecretVolumeSource(source).secretName.isEmpty { required("secretName") }
+      files(of: .init(source))
+    case "configMap": namedFiles(of: .init(source))
     case "nfs":
       if (source["server"]?.string ?? "").isEmpty { required("server") }
       let path = source["path"]?.string ?? ""
       if path.isEmpty { required("path") }
       if !path.hasPrefix(bytes: "/") { invalid("path", path, "must be an absolute path") }
     case "persistentVolumeClaim":
-      if (source["claimName"]?.string ?? "").isEmpty { required("claimName") }
+      if CoreV1.PersistentVolumeClaimVolumeSource(source).claimName.isEmpty {
+        required("claimName")
+      }
     case "image": oneOf(["Always", "IfNotPresent", "Never"], "pullPolicy", of: source)
-    case "downwardAPI": downwardAPI(source)
-    case "projected": projected(source)
+    case "downwardAPI": downwardAPI(.init(source))
+    case "projected": projected(.init(source))
     case "csi", "flexVolume":
       if (source["driver"]?.string ?? "").isEmpty { required("driver") }
     case "ephemeral":
-      guard let template = source["volumeClaimTemplate"]?.object else {
+      guard let template = CoreV1.EphemeralVolumeSource(source).volumeClaimTemplate else {
         return required("volumeClaimTemplate")
       }
-      within("volumeClaimTemplate") { validator in
-        validator.within("spec") { $0.claimSpec(template["spec"]?.object ?? JSONObject()) }
-      }
+      within("volumeClaimTemplate.spec") { $0.claimSpec(template.spec) }
     default: break
     }
   }
 
-  private mutating func hostPath(_ source: JSONObject) {
-    let path = source["path"]?.string ?? ""
-    if path.isEmpty { required("path") } else { noBacksteps("path", path) }
+  private mutating func hostPath(_ source: CoreV1.HostPathVolumeSource) {
+    if source.path.isEmpty { required("path") } else { noBacksteps("path", source.path) }
     oneOf(
       [
         "", "BlockDevice", "CharDevice", "Directory", "DirectoryOrCreate", "File",
         "FileOrCreate", "Socket",
-      ], "type", of: source)
+      ], "type", source.type)
   }
 
-  private mutating func mode(_ field: String, of parent: JSONObject) {
-    guard let mode = parent[field]?.int64, !(0...0o777).contains(mode) else { return }
+  private mutating func mode(_ field: String, _ mode: Int64?) {
+    guard let mode, !(0...0o777).contains(mode) else { return }
     invalid(field, mode, "must be a number between 0 and 0777 (octal), both inclusive")
   }
 
-  /// Validates the mapping of keys to files.
-  private mutating func files(of source: JSONObject) {
-    mode("defaultMode", of: source)
-    each("items", of: source) { validator, item, _ in
-      if (item["key"]?.string ?? "").isEmpty { validator.required("key") }
-      validator.file(item)
+  private mutating func namedFiles(of source: CoreV1.ConfigMapVolumeSource) {
+    if source.name.isEmpty { required("name") }
+    files(of: source)
+  }
+
+  /// Validates the mapping of keys to files, which is the same for a ConfigMap and a Secret.
+  private mutating func files(of source: CoreV1.ConfigMapVolumeSource) {
+    mode("defaultMode", source.defaultMode)
+    each("items", source.items) { validator, item in
+      if item.key.isEmpty { validator.required("key") }
+      validator.file(at: item.path, mode: item.mode)
     }
   }
 
   /// A path must stay inside the volume and not use the node agent's reserved names
   /// (validateLocalNonReservedPath).
-  private mutating func file(_ item: JSONObject) {
-    let path = item["path"]?.string ?? ""
+  private mutating func file(at path: String, mode: Int64?) {
     if path.isEmpty {
       required("path")
     } else {
@@ -117,23 +118,21 @@ extension Validator {
         invalid("path", path, "must not start with '..'")
       }
     }
-    mode("mode", of: item)
+    self.mode("mode", mode)
   }
 
-  private mutating func downwardAPI(_ source: JSONObject) {
-    mode("defaultMode", of: source)
-    each("items", of: source) { validator, item, _ in
-      validator.file(item)
-      let hasField = item["fieldRef"]?.object != nil
-      switch (hasField, item["resourceFieldRef"]?.object) {
+  private mutating func downwardAPI(_ source: CoreV1.DownwardAPIVolumeSource) {
+    mode("defaultMode", source.defaultMode)
+    each("items", source.items) { validator, item in
+      validator.file(at: item.path, mode: item.mode)
+      let hasField = item.fieldRef != nil
+      switch (hasField, item.resourceFieldRef) {
       case (true, .some):
         validator.forbidden(
           nil, "fieldRef and resourceFieldRef can not be specified simultaneously")
       case (false, let reference?):
         validator.within("resourceFieldRef") { validator in
-          if (reference["containerName"]?.string ?? "").isEmpty {
-            validator.required("containerName")
-          }
+          if reference.containerName.isEmpty { validator.required("containerName") }
           validator.resourceReference(reference)
         }
       case (false, nil):
@@ -147,15 +146,15 @@ extension Validator {
     "secret", "configMap", "downwardAPI", "serviceAccountToken", "clusterTrustBundle",
   ]
 
-  private mutating func projected(_ source: JSONObject) {
-    mode("defaultMode", of: source)
+  private mutating func projected(_ source: CoreV1.ProjectedVolumeSource) {
+    mode("defaultMode", source.defaultMode)
     projectedPaths(of: source)
-    each("sources", of: source) { validator, source, _ in
-      if Self.projections.count(where: { source[$0]?.object != nil }) > 1 {
+    each("sources", source.sources) { validator, source in
+      if Self.projections.count(where: { source.json[$0]?.object != nil }) > 1 {
         validator.forbidden(nil, "may not specify more than 1 volume type per source")
       }
-      validator.ifObject("serviceAccountToken", of: source) { validator, token in
-        if let seconds = token["expirationSeconds"]?.int64 {
+      validator.ifObject("serviceAccountToken", source.serviceAccountToken) { validator, token in
+        if let seconds = token.expirationSeconds {
           if seconds < 600 {
             validator.invalid(
               "expirationSeconds", seconds, "may not specify a duration less than 10 minutes")
@@ -164,28 +163,23 @@ extension Validator {
               "expirationSeconds", seconds, "may not specify a duration larger than 2^32 seconds")
           }
         }
-        if (token["path"]?.string ?? "").isEmpty { validator.required("path") }
+        if token.path.isEmpty { validator.required("path") }
       }
-      for field in ["configMap", "secret"] {
-        validator.ifObject(field, of: source) { validator, source in
-          if (source["name"]?.string ?? "").isEmpty { validator.required("name") }
-          validator.files(of: source)
-        }
-      }
-      validator.ifObject("downwardAPI", of: source) { $0.downwardAPI($1) }
+      validator.ifObject("configMap", source.configMap) { $0.namedFiles(of: .init($1.json)) }
+      validator.ifObject("secret", source.secret) { $0.namedFiles(of: .init($1.json)) }
+      validator.ifObject("downwardAPI", source.downwardAPI) { $0.downwardAPI(.init($1.json)) }
     }
   }
 
   /// Rejects duplicate file paths. Kubernetes reports the path of the volume, not of the source.
-  private mutating func projectedPaths(of volume: JSONObject) {
+  private mutating func projectedPaths(of volume: CoreV1.ProjectedVolumeSource) {
     var paths: Set<String> = []
-    for source in volume["sources"]?.array ?? [] {
+    for source in volume.sources {
       for field in ["secret", "configMap", "downwardAPI"] {
-        for item in source[field]?["items"]?.array ?? [] {
-          guard let path = item["path"]?.string, !path.isEmpty, !paths.insert(path).inserted else {
-            continue
-          }
-          invalid(nil, source[field]?["name"]?.string ?? path, "conflicting duplicate paths")
+        // The items of all three sources have a path.
+        let files = CoreV1.ConfigMapProjection(value: source.json[field])
+        for path in files.items.map(\.path) where !path.isEmpty && !paths.insert(path).inserted {
+          invalid(nil, files.json["name"]?.string ?? path, "conflicting duplicate paths")
         }
       }
     }

@@ -32,7 +32,7 @@ extension Validator {
         "timeoutSeconds", seconds, "the timeout value must be between 1 and 30 seconds")
     }
     for field in ["namespaceSelector", "objectSelector"] {
-      ifObject(field, of: hook) { $0.labelSelector($1) }
+      ifObject(field, of: hook) { $0.labelSelector(.init($1)) }
     }
     clientConfiguration(of: hook)
     matchConditions(Webhook(.object(hook), of: "", isMutating: false).conditions)

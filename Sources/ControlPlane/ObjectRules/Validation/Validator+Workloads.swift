@@ -5,17 +5,15 @@ import Objects
 /// Validates apps/v1 (pkg/apis/apps/validation).
 extension Validator {
   mutating func deployment(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
+    let spec = AppsV1.Deployment(object).spec
     within("spec") { validator in
-      validator.nonnegative("replicas", of: spec)
-      validator.selectorAndTemplate(of: spec)
+      validator.nonnegative("replicas", spec.replicas)
+      validator.selectorAndTemplate(spec.selector, spec.template)
       validator.strategy(of: spec)
-      validator.nonnegative("minReadySeconds", of: spec)
-      validator.nonnegative("revisionHistoryLimit", of: spec)
-      validator.nonnegative("progressDeadlineSeconds", of: spec)
-      if let deadline = spec["progressDeadlineSeconds"]?.int64,
-        deadline <= spec["minReadySeconds"]?.int64 ?? 0
-      {
+      validator.nonnegative("minReadySeconds", spec.minReadySeconds)
+      validator.nonnegative("revisionHistoryLimit", spec.revisionHistoryLimit)
+      validator.nonnegative("progressDeadlineSeconds", spec.progressDeadlineSeconds)
+      if let deadline = spec.progressDeadlineSeconds, deadline <= spec.minReadySeconds {
         validator.invalid(
           "progressDeadlineSeconds", deadline, "must be greater than minReadySeconds")
       }
@@ -23,74 +21,55 @@ extension Validator {
   }
 
   mutating func replicaSet(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
+    let spec = AppsV1.ReplicaSet(object).spec
     within("spec") { validator in
-      validator.nonnegative("replicas", of: spec)
-      validator.nonnegative("minReadySeconds", of: spec)
-      validator.selectorAndTemplate(of: spec)
+      validator.nonnegative("replicas", spec.replicas)
+      validator.nonnegative("minReadySeconds", spec.minReadySeconds)
+      validator.selectorAndTemplate(spec.selector, spec.template)
     }
   }
 
-  private mutating func selectorAndTemplate(of spec: JSONObject) {
-    let selector = spec["selector"]?.object
+  private mutating func selectorAndTemplate(
+    _ selector: MetaV1.LabelSelector?, _ template: CoreV1.PodTemplateSpec
+  ) {
     if let selector {
       within("selector") { $0.labelSelector(selector) }
-      let isEmpty =
-        (selector["matchLabels"]?.object ?? JSONObject()).isEmpty
-        && (selector["matchExpressions"]?.array ?? []).isEmpty
-      if isEmpty {
-        // Kubernetes uses the same message for ReplicaSets.
-        report(
-          .invalid, "selector", value: GoText.structure("v1.LabelSelector", spec["selector"]),
-          "empty selector is invalid for deployment")
-      }
+      // Kubernetes uses the same message for ReplicaSets.
+      nonemptySelector(selector, "deployment")
     } else {
       required("selector")
     }
-    do {
-      let read = try LabelSelector(json: spec["selector"]?.object.map(JSONValue.object))
-      template(of: spec, selectedBy: read)
-    } catch {
-      report(
-        .invalid, "selector", value: GoText.structure("v1.LabelSelector", spec["selector"]),
+    guard let parsed = try? LabelSelector(json: selector?.value) else {
+      return report(
+        .invalid, "selector", value: GoText.structure("v1.LabelSelector", selector?.value),
         "invalid label selector")
     }
-  }
-
-  /// ValidatePodTemplateSpecForReplicaSet.
-  private mutating func template(of spec: JSONObject, selectedBy selector: LabelSelector) {
-    let template = spec["template"]?.object ?? JSONObject()
-    let meta = template["metadata"]?.object ?? JSONObject()
+    // ValidatePodTemplateSpecForReplicaSet.
     within("template") { validator in
-      validator.templateLabels(meta, selectedBy: selector)
+      validator.templateLabels(template.metadata, selectedBy: parsed)
       validator.podTemplate(template)
       validator.longRunningTemplate(template, "ReplicaSet")
     }
   }
 
   /// The template's labels must match the owner's selector.
-  mutating func templateLabels(_ meta: JSONObject, selectedBy selector: LabelSelector) {
-    guard !selector.isEverything else { return }
-    var labels: [String: String] = [:]
-    for member in meta["labels"]?.object?.members ?? [] {
-      if let text = member.value.string { labels[member.name] = text }
-    }
-    guard !selector.matches(labels) else { return }
+  mutating func templateLabels(_ meta: MetaV1.ObjectMeta, selectedBy selector: LabelSelector) {
+    guard !selector.isEverything, !selector.matches(meta.labels.dictionary) else { return }
     report(
-      .invalid, "metadata.labels", value: GoText.map(meta["labels"]),
+      .invalid, "metadata.labels", value: GoText.map(meta.json["labels"]),
       "`selector` does not match template `labels`")
   }
 
   /// Validates a pod template (ValidatePodTemplateSpec). The current path must be the template.
-  mutating func podTemplate(_ template: JSONObject) {
-    let meta = template["metadata"]?.object ?? JSONObject()
+  mutating func podTemplate(_ template: CoreV1.PodTemplateSpec) {
+    let meta = template.metadata
     // Kubernetes omits `metadata` from these paths.
-    labels("labels", of: meta)
-    annotations(of: meta)
-    let podSpec = template["spec"]?.object ?? JSONObject()
+    labels("labels", meta.labels)
+    annotations(meta.annotations)
+    let podSpec = template.spec
     within("spec") { validator in
       validator.podSpec(podSpec, isTemplate: true)
-      if !(podSpec["ephemeralContainers"]?.array ?? []).isEmpty {
+      if !podSpec.ephemeralContainers.isEmpty {
         validator.forbidden(
           "ephemeralContainers", "ephemeral containers not allowed in pod template")
       }
@@ -98,59 +77,49 @@ extension Validator {
   }
 
   /// Requires a template for long-running pods: restart policy Always and no deadline.
-  mutating func longRunningTemplate(_ template: JSONObject, _ kind: String) {
-    let podSpec = template["spec"]
+  mutating func longRunningTemplate(_ template: CoreV1.PodTemplateSpec, _ kind: String) {
+    let podSpec = template.spec
     within("spec") { validator in
-      if let policy = podSpec?["restartPolicy"]?.string, policy != "Always" {
-        validator.unsupported("restartPolicy", policy, ["Always"])
-      }
-      if podSpec?["activeDeadlineSeconds"]?.int64 != nil {
+      validator.oneOf(["Always"], "restartPolicy", of: podSpec.json)
+      if podSpec.activeDeadlineSeconds != nil {
         validator.forbidden(
           "activeDeadlineSeconds", "activeDeadlineSeconds in \(kind) is not Supported")
       }
     }
   }
 
-  private mutating func strategy(of spec: JSONObject) {
-    let strategy = spec["strategy"]?.object ?? JSONObject()
-    let rolling = strategy["rollingUpdate"]?.object
-    switch strategy["type"]?.string ?? "" {
+  private mutating func strategy(of spec: AppsV1.DeploymentSpec) {
+    let strategy = spec.strategy
+    let rolling = strategy.rollingUpdate
+    switch strategy.type {
     case "Recreate":
       if rolling != nil {
-        within("strategy") {
-          $0.forbidden(
-            "rollingUpdate", "may not be specified when strategy `type` is 'Recreate'")
-        }
+        forbidden(
+          "strategy.rollingUpdate", "may not be specified when strategy `type` is 'Recreate'")
       }
     case "RollingUpdate":
-      within("strategy") { validator in
-        validator.within("rollingUpdate") { $0.rollingUpdate(rolling ?? JSONObject()) }
-      }
+      within("strategy.rollingUpdate") { $0.rollingUpdate(rolling ?? .empty) }
     default:
       report(
         .unsupported, "strategy",
-        value: GoText.structure("apps.DeploymentStrategy", spec["strategy"]),
+        value: GoText.structure("apps.DeploymentStrategy", spec.strategy.value),
         Self.supported(["Recreate", "RollingUpdate"]))
     }
   }
 
-  private mutating func rollingUpdate(_ rolling: JSONObject) {
-    let unavailable = countOrPercent("maxUnavailable", of: rolling)
-    let surge = countOrPercent("maxSurge", of: rolling)
+  private mutating func rollingUpdate(_ rolling: AppsV1.RollingUpdateDeployment) {
+    let unavailable = countOrPercent("maxUnavailable", rolling.maxUnavailable)
+    let surge = countOrPercent("maxSurge", rolling.maxSurge)
     if Self.number(unavailable) == 0, Self.number(surge) == 0 {
       report(
         .invalid, "maxUnavailable", value: GoText.intOrString(unavailable),
         "may not be 0 when `maxSurge` is 0")
     }
-    if let percent = unavailable.percent, percent > 100 {
-      report(
-        .invalid, "maxUnavailable", value: GoText.intOrString(unavailable),
-        "must not be greater than 100%")
-    }
+    atMost100Percent("maxUnavailable", unavailable)
   }
 
-  mutating func countOrPercent(_ field: String, of parent: JSONObject) -> IntOrString {
-    let value = IntOrString(json: parent[field]) ?? .int(0)
+  mutating func countOrPercent(_ field: String, _ value: IntOrString?) -> IntOrString {
+    let value = value ?? .int(0)
     switch value {
     case .int(let number):
       if number < 0 { invalid(field, Int64(number), "must be greater than or equal to 0") }
@@ -172,13 +141,12 @@ extension Validator {
   // MARK: - Updates
 
   mutating func immutableSelector(_ object: JSONObject, replacing old: JSONObject) {
-    let selector = object["spec"]?["selector"]
-    guard selector != old["spec"]?["selector"] else { return }
-    within("spec") {
-      $0.report(
-        .invalid, "selector", value: GoText.structure("v1.LabelSelector", selector),
-        "field is immutable")
-    }
+    // ReplicaSets and DaemonSets have the selector in the same field.
+    let selector = AppsV1.Deployment(object).spec.selector
+    guard selector != AppsV1.Deployment(old).spec.selector else { return }
+    report(
+      .invalid, "spec.selector", value: GoText.structure("v1.LabelSelector", selector?.value),
+      "field is immutable")
   }
 
   // MARK: - Status
@@ -189,7 +157,7 @@ extension Validator {
     for counter in counters + ["observedGeneration", "collisionCount"] {
       nonnegative(counter, of: status)
     }
-    let replicas = status["replicas"]?.int64 ?? 0
+    let replicas = AnyKind.Status(status).replicas
     for counter in counters where counter != "replicas" && counter != "unavailableReplicas" {
       if let count = status[counter]?.int64, count > replicas {
         invalid(counter, count, "cannot be greater than status.replicas")

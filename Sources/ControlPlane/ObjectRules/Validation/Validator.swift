@@ -58,6 +58,27 @@ struct Validator {
     within(field) { body(&$0, object) }
   }
 
+  /// Runs `body` at a member, if it is set.
+  mutating func ifObject<View: ObjectView>(
+    _ field: String, _ view: View?, _ body: (inout Validator, View) -> Void
+  ) {
+    if let view { within(field) { body(&$0, view) } }
+  }
+
+  /// Runs `body` at each element of a list.
+  mutating func each<Element>(
+    _ field: String, _ elements: [Element], _ body: (inout Validator, Element) -> Void
+  ) {
+    guard !elements.isEmpty else { return }
+    push(.field(field))
+    for (position, element) in elements.enumerated() {
+      push(.index(position))
+      body(&self, element)
+      pop()
+    }
+    pop()
+  }
+
   /// Runs `body` for each element of a list. An element that is not an object counts as empty.
   mutating func each(
     _ field: String, of parent: JSONObject, _ body: (inout Validator, JSONObject, Int) -> Void
@@ -172,19 +193,29 @@ struct Validator {
   // MARK: - Common checks
 
   /// If the field is present, requires one of the supported values.
+  mutating func oneOf(_ supported: [String], _ field: String, _ text: String?) {
+    if let text, !supported.contains(text) { unsupported(field, text, supported) }
+  }
+
   mutating func oneOf(_ supported: [String], _ field: String, of parent: JSONObject) {
-    guard let text = parent[field]?.string, !supported.contains(text) else { return }
-    unsupported(field, text, supported)
+    oneOf(supported, field, parent[field]?.string)
   }
 
   /// Requires the field, with one of the supported values. Defaulting has normally set it.
+  mutating func requiredOneOf(_ supported: [String], _ field: String, _ text: String?) {
+    if text?.isEmpty == false { oneOf(supported, field, text) } else { required(field) }
+  }
+
   mutating func requiredOneOf(_ supported: [String], _ field: String, of parent: JSONObject) {
-    let text = parent[field]?.string ?? ""
-    if text.isEmpty { required(field) } else { oneOf(supported, field, of: parent) }
+    requiredOneOf(supported, field, parent[field]?.string)
   }
 
   mutating func nonnegative(_ field: String, of parent: JSONObject) {
-    guard let number = parent[field]?.int64, number < 0 else { return }
+    nonnegative(field, parent[field]?.int64)
+  }
+
+  mutating func nonnegative(_ field: String, _ number: Int64?) {
+    guard let number, number < 0 else { return }
     invalid(field, number, "must be greater than or equal to 0")
   }
 
