@@ -10,10 +10,11 @@ extension KindRules {
 
   private static let configuration: [Kind: KindRules] = [
     .configMap: KindRules(
-      content: { $0.configMap($1) }, update: { $0.configMapUpdate($1, replacing: $2) }),
+      content: { $0.validateConfigMap($1) },
+      update: { $0.validateConfigMapUpdate($1, replacing: $2) }),
     .secret: KindRules(
-      defaults: ClusterDefaults.secret, content: { $0.secret($1) },
-      update: { $0.secretUpdate($1, replacing: $2) }),
+      defaults: ClusterDefaults.secret, content: { $0.validateSecret($1) },
+      update: { $0.validateSecretUpdate($1, replacing: $2) }),
     .serviceAccount: KindRules(defaults: ClusterDefaults.serviceAccount),
   ]
 
@@ -24,31 +25,33 @@ extension KindRules {
       name: NameSyntax.validateLabel, defaults: ServiceDefaults.apply,
       completion: ServiceDefaults.complete, beforeUpdate: ServiceDefaults.beforeUpdate,
       newStatus: emptyBalancer,
-      content: { $0.service($1) }, update: { $0.serviceUpdate($1, replacing: $2) },
-      status: { $0.loadBalancerStatus($1) }),
+      content: { $0.validateService($1) }, update: { $0.validateServiceUpdate($1, replacing: $2) },
+      status: { $0.validateLoadBalancerStatus($1) }),
     .endpoints: KindRules(
-      defaults: { DefaultRows.endpoints.apply(to: &$0) }, content: { $0.endpoints($1) }),
+      defaults: { DefaultRows.endpoints.apply(to: &$0) }, content: { $0.validateEndpoints($1) }),
     .endpointSlice: KindRules(
       countsGenerations: true, defaults: ClusterDefaults.endpointSlice,
-      content: { $0.endpointSlice($1) },
-      update: { $0.immutable("addressType", of: $1, replacing: $2) }),
+      content: { $0.validateEndpointSlice($1) },
+      update: { $0.validateImmutable("addressType", of: $1, replacing: $2) }),
     .ingress: KindRules(
       countsGenerations: true, clusterAdmission: ClusterAdmission.defaultIngressClass,
-      newStatus: emptyBalancer, content: { $0.ingress($1) }, newContent: { $0.newIngress($1) },
-      status: { $0.loadBalancerStatus($1) }),
+      newStatus: emptyBalancer, content: { $0.validateIngress($1) },
+      newContent: { $0.validateNewIngress($1) },
+      status: { $0.validateLoadBalancerStatus($1) }),
     kind("ingressclasses"): KindRules(
       countsGenerations: true, defaults: { DefaultRows.ingressClass.apply(to: &$0) },
-      content: { $0.ingressClass($1) }, update: { $0.ingressClassUpdate($1, replacing: $2) }),
+      content: { $0.validateIngressClass($1) },
+      update: { $0.validateIngressClassUpdate($1, replacing: $2) }),
     .networkPolicy: KindRules(
       countsGenerations: true, defaults: ClusterDefaults.networkPolicy,
-      content: { $0.networkPolicy($1) }),
+      content: { $0.validateNetworkPolicy($1) }),
     kind("ipaddresses"): KindRules(
       name: AddressSyntax.addressErrors, defaults: ClusterDefaults.parentReference,
-      content: { $0.parentReference($1) },
-      update: { $0.parentReferenceUpdate($1, replacing: $2) }),
+      content: { $0.validateParentReference($1) },
+      update: { $0.validateParentReferenceUpdate($1, replacing: $2) }),
     kind("servicecidrs"): KindRules(
-      newStatus: emptyStatus, content: { $0.serviceNetworks($1) },
-      update: { $0.serviceNetworksUpdate($1, replacing: $2) }),
+      newStatus: emptyStatus, content: { $0.validateServiceCIDR($1) },
+      update: { $0.validateServiceCIDRUpdate($1, replacing: $2) }),
   ]
 
   // MARK: - RBAC and certificates
@@ -56,21 +59,22 @@ extension KindRules {
   private static let rbac: [Kind: KindRules] = [
     .role: KindRules(
       name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.role,
-      content: { $0.role($1, isNamespaced: true) }),
+      content: { $0.validateRole($1, isNamespaced: true) }),
     .clusterRole: KindRules(
       name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.role,
-      content: { $0.role($1, isNamespaced: false) }),
+      content: { $0.validateRole($1, isNamespaced: false) }),
     .roleBinding: KindRules(
       name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.roleBinding,
-      content: { $0.roleBinding($1, isNamespaced: true) },
-      update: { $0.roleBindingUpdate($1, replacing: $2) }),
+      content: { $0.validateRoleBinding($1, isNamespaced: true) },
+      update: { $0.validateRoleBindingUpdate($1, replacing: $2) }),
     .clusterRoleBinding: KindRules(
       name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.roleBinding,
-      content: { $0.roleBinding($1, isNamespaced: false) },
-      update: { $0.roleBindingUpdate($1, replacing: $2) }),
+      content: { $0.validateRoleBinding($1, isNamespaced: false) },
+      update: { $0.validateRoleBindingUpdate($1, replacing: $2) }),
     .certificateSigningRequest: KindRules(
-      newStatus: emptyStatus, content: { $0.signingRequest($1) },
-      update: { $0.signingRequestUpdate($1, replacing: $2) }, status: { $0.signingStatus($1) }),
+      newStatus: emptyStatus, content: { $0.validateSigningRequest($1) },
+      update: { $0.validateSigningRequestUpdate($1, replacing: $2) },
+      status: { $0.validateSigningRequestStatus($1) }),
   ]
 
   // MARK: - Quotas and classes
@@ -78,20 +82,22 @@ extension KindRules {
   private static let quotas: [Kind: KindRules] = [
     .resourceQuota: KindRules(
       defaults: ClusterDefaults.resourceQuota, newStatus: emptyStatus,
-      content: { $0.resourceQuota($1) },
-      update: { $0.resourceQuotaUpdate($1, replacing: $2) },
+      content: { $0.validateResourceQuota($1) },
+      update: { $0.validateResourceQuotaUpdate($1, replacing: $2) },
       status: {
-        $0.quotaAmounts("hard", of: $1)
-        $0.quotaAmounts("used", of: $1)
+        $0.validateQuotaAmounts("hard", of: $1)
+        $0.validateQuotaAmounts("used", of: $1)
       }),
     .limitRange: KindRules(
-      defaults: ClusterDefaults.limitRange, content: { $0.limitRange($1) }),
+      defaults: ClusterDefaults.limitRange, content: { $0.validateLimitRange($1) }),
     .priorityClass: KindRules(
       countsGenerations: true, defaults: { DefaultRows.priorityClass.apply(to: &$0) },
-      clusterAdmission: ClusterAdmission.oneDefaultPriority, content: { $0.priorityClass($1) },
-      update: { $0.priorityClassUpdate($1, replacing: $2) }),
+      clusterAdmission: ClusterAdmission.oneDefaultPriority,
+      content: { $0.validatePriorityClass($1) },
+      update: { $0.validatePriorityClassUpdate($1, replacing: $2) }),
     kind("runtimeclasses"): KindRules(
-      content: { $0.runtimeClass($1) }, update: { $0.runtimeClassUpdate($1, replacing: $2) }),
+      content: { $0.validateRuntimeClass($1) },
+      update: { $0.validateRuntimeClassUpdate($1, replacing: $2) }),
   ]
 
   // MARK: - API server configuration
@@ -100,41 +106,41 @@ extension KindRules {
     kind("customresourcedefinitions"): KindRules(
       countsGenerations: true, defaults: ClusterDefaults.customResource,
       beforeUpdate: { object, _ in ClusterDefaults.storedVersions(&object) },
-      newStatus: ClusterDefaults.customResourceStatus, content: { $0.customResource($1) },
-      newContent: { $0.apiApproval(of: $1, replacing: nil) },
-      update: { $0.customResourceUpdate($1, replacing: $2) },
-      status: { $0.ifObject("acceptedNames", of: $1) { $0.definitionNames($1) } }),
+      newStatus: ClusterDefaults.customResourceStatus, content: { $0.validateCRD($1) },
+      newContent: { $0.validateAPIApproval(of: $1, replacing: nil) },
+      update: { $0.validateCRDUpdate($1, replacing: $2) },
+      status: { $0.ifObject("acceptedNames", of: $1) { $0.validateDefinitionNames($1) } }),
     kind("apiservices"): KindRules(
       name: NameSyntax.validatePathSegment,
       defaults: { DefaultRows.apiService.apply(to: &$0) },
-      newStatus: ClusterDefaults.apiServiceStatus, content: { $0.apiService($1) }),
+      newStatus: ClusterDefaults.apiServiceStatus, content: { $0.validateAPIService($1) }),
     kind("flowschemas"): KindRules(
       countsGenerations: true, defaults: { DefaultRows.flowSchema.apply(to: &$0) },
-      newStatus: emptyStatus, content: { $0.flowSchema($1) }),
+      newStatus: emptyStatus, content: { $0.validateFlowSchema($1) }),
     kind("prioritylevelconfigurations"): KindRules(
       countsGenerations: true, defaults: ClusterDefaults.priorityLevel, newStatus: emptyStatus,
-      content: { $0.priorityLevel($1) }),
+      content: { $0.validatePriorityLevel($1) }),
   ]
 
   private static let admissionKinds: [Kind: KindRules] = [
     kind("validatingwebhookconfigurations"): KindRules(
       countsGenerations: true, defaults: { DefaultRows.validatingWebhooks.apply(to: &$0) },
-      content: { $0.webhooks($1) }),
+      content: { $0.validateWebhooks($1) }),
     kind("mutatingwebhookconfigurations"): KindRules(
       countsGenerations: true, defaults: { DefaultRows.mutatingWebhooks.apply(to: &$0) },
-      content: { $0.webhooks($1) }),
+      content: { $0.validateWebhooks($1) }),
     kind("validatingadmissionpolicies"): KindRules(
       countsGenerations: true, defaults: { DefaultRows.admissionPolicy.apply(to: &$0) },
-      newStatus: emptyStatus, content: { $0.admissionPolicy($1) }),
+      newStatus: emptyStatus, content: { $0.validateAdmissionPolicy($1) }),
     .mutatingAdmissionPolicy: KindRules(
       countsGenerations: true, defaults: { DefaultRows.admissionPolicy.apply(to: &$0) },
-      content: { $0.mutatingPolicy($1) }),
+      content: { $0.validateMutatingPolicy($1) }),
     .mutatingAdmissionPolicyBinding: KindRules(
       countsGenerations: true, defaults: { DefaultRows.admissionBinding.apply(to: &$0) },
-      content: { $0.admissionBinding($1, hasActions: false) }),
+      content: { $0.validateAdmissionBinding($1, hasActions: false) }),
     kind("validatingadmissionpolicybindings"): KindRules(
       countsGenerations: true, defaults: { DefaultRows.admissionBinding.apply(to: &$0) },
-      content: { $0.admissionBinding($1) }),
+      content: { $0.validateAdmissionBinding($1) }),
   ]
 
   private static func kind(_ plural: String) -> Kind {

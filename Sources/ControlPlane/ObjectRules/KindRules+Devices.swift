@@ -4,23 +4,24 @@ import ReconcilerKit
 
 extension KindRules {
   static let devices: [Kind: KindRules] = [
-    .deviceClass: KindRules(countsGenerations: true, content: { $0.deviceClass($1) }),
+    .deviceClass: KindRules(countsGenerations: true, content: { $0.validateDeviceClass($1) }),
     .resourceSlice: KindRules(
       countsGenerations: true, completion: setTaintTimes,
-      content: { $0.resourceSlice($1) }, update: { $0.resourceSliceUpdate($1, replacing: $2) }),
+      content: { $0.validateResourceSlice($1) },
+      update: { $0.validateResourceSliceUpdate($1, replacing: $2) }),
     .resourceClaim: KindRules(
       defaults: { _ = claimDefaults(&$0) },
       clusterAdmission: { adminAccess(in: $0["spec"], of: $0, .resourceClaim, $1) },
-      newStatus: { $0["status"] = [:] }, content: { $0.claimSpec(of: $1) },
-      update: { $0.immutableValue("spec", of: $1, replacing: $2) },
-      status: { $0.resourceClaimStatus($1) }),
+      newStatus: { $0["status"] = [:] }, content: { $0.validateResourceClaimSpec(of: $1) },
+      update: { $0.validateImmutableValue("spec", of: $1, replacing: $2) },
+      status: { $0.validateResourceClaimStatus($1) }),
     .resourceClaimTemplate: KindRules(
       defaults: { Defaults.edit("spec", of: &$0, claimDefaults) },
       clusterAdmission: {
         adminAccess(in: $0["spec"]?["spec"], of: $0, .resourceClaimTemplate, $1)
       },
-      content: { $0.resourceClaimTemplate($1) },
-      update: { $0.immutableValue("spec", of: $1, replacing: $2) }),
+      content: { $0.validateResourceClaimTemplate($1) },
+      update: { $0.validateImmutableValue("spec", of: $1, replacing: $2) }),
   ]
 
   private static let adminLabel = "resource.kubernetes.io/admin-access"

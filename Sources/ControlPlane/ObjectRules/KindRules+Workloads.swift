@@ -25,53 +25,56 @@ extension KindRules {
         "numberReady": 0,
       ]
     },
-    content: { $0.daemonSet($1) }, update: { $0.immutableSelector($1, replacing: $2) },
-    status: { $0.daemonSetStatus($1) })
+    content: { $0.validateDaemonSet($1) },
+    update: { $0.validateImmutableSelector($1, replacing: $2) },
+    status: { $0.validateDaemonSetStatus($1) })
 
   private static let statefulSet = KindRules(
     countsGenerations: true, defaults: Defaults.statefulSet,
     newStatus: { $0["status"] = ["replicas": 0, "availableReplicas": 0] },
-    content: { $0.statefulSet($1) }, update: { $0.statefulSetUpdate($1, replacing: $2) },
-    status: { $0.statefulSetStatus($1) })
+    content: { $0.validateStatefulSet($1) },
+    update: { $0.validateStatefulSetUpdate($1, replacing: $2) },
+    status: { $0.validateStatefulSetStatus($1) })
 
   private static let replicationController = KindRules(
     countsGenerations: true, defaults: Defaults.replicationController,
     newStatus: { $0["status"] = ["replicas": 0] },
-    content: { $0.replicationController($1) },
+    content: { $0.validateReplicationController($1) },
     status: {
-      $0.workloadStatus(
+      $0.validateWorkloadStatus(
         $1, counters: ["replicas", "fullyLabeledReplicas", "readyReplicas", "availableReplicas"])
     })
 
   private static let podTemplate = KindRules(
-    countsGenerations: true, defaults: Defaults.podTemplate, content: { $0.podTemplateObject($1) })
+    countsGenerations: true, defaults: Defaults.podTemplate,
+    content: { $0.validatePodTemplateObject($1) })
 
   private static let controllerRevision = KindRules(
-    content: { $0.controllerRevision($1) },
-    update: { $0.controllerRevisionUpdate($1, replacing: $2) })
+    content: { $0.validateControllerRevision($1) },
+    update: { $0.validateControllerRevisionUpdate($1, replacing: $2) })
 
   private static let job = KindRules(
     countsGenerations: true, defaults: Defaults.job,
     completion: BuiltInAdmission.generateJobSelector,
     newStatus: { $0["status"] = .object(JSONObject()) },
-    content: { $0.job($1) }, newContent: { $0.newJob($1) },
-    update: { $0.jobUpdate($1, replacing: $2) },
-    status: { $0.jobStatus($1) })
+    content: { $0.validateJob($1) }, newContent: { $0.validateNewJob($1) },
+    update: { $0.validateJobUpdate($1, replacing: $2) },
+    status: { $0.validateJobStatus($1) })
 
   private static let cronJob = KindRules(
     countsGenerations: true, defaults: Defaults.cronJob,
     newStatus: { $0["status"] = .object(JSONObject()) },
-    content: { $0.cronJob($1) }, newContent: { $0.newCronJob($1) })
+    content: { $0.validateCronJob($1) }, newContent: { $0.validateNewCronJob($1) })
 
   // MARK: - Scaling and policy
 
   private static let horizontalPodAutoscaler = KindRules(
     defaults: Defaults.horizontalPodAutoscaler,
     newStatus: { $0["status"] = ["desiredReplicas": 0, "currentMetrics": nil] },
-    content: { $0.horizontalPodAutoscaler($1) },
+    content: { $0.validateHorizontalPodAutoscaler($1) },
     status: {
-      $0.nonnegative("currentReplicas", of: $1)
-      $0.nonnegative("desiredReplicas", of: $1)
+      $0.validateNonnegative("currentReplicas", of: $1)
+      $0.validateNonnegative("desiredReplicas", of: $1)
     })
 
   private static let podDisruptionBudget = KindRules(
@@ -81,7 +84,7 @@ extension KindRules {
         "disruptionsAllowed": 0, "currentHealthy": 0, "desiredHealthy": 0, "expectedPods": 0,
       ]
     },
-    content: { $0.podDisruptionBudget($1) }, status: { $0.disruptionStatus($1) })
+    content: { $0.validatePodDisruptionBudget($1) }, status: { $0.validateDisruptionStatus($1) })
 
   // MARK: - Storage
 
@@ -90,7 +93,8 @@ extension KindRules {
     admission: { BuiltInAdmission.addProtectionFinalizer(&$0, by: "kubernetes.io/pvc-protection") },
     clusterAdmission: BuiltInAdmission.setDefaultStorageClass,
     newStatus: { $0["status"] = ["phase": "Pending"] },
-    content: { $0.persistentVolumeClaim($1) }, update: { $0.claimUpdate($1, replacing: $2) })
+    content: { $0.validatePersistentVolumeClaim($1) },
+    update: { $0.validateClaimUpdate($1, replacing: $2) })
 
   private static let persistentVolume = KindRules(
     defaults: Defaults.persistentVolume,
@@ -101,16 +105,18 @@ extension KindRules {
         "lastPhaseTransitionTime": volume["metadata"]?["creationTimestamp"] ?? nil,
       ]
     },
-    content: { $0.persistentVolume($1) }, update: { $0.volumeUpdate($1, replacing: $2) })
+    content: { $0.validatePersistentVolume($1) },
+    update: { $0.validatePersistentVolumeUpdate($1, replacing: $2) })
 
   private static let storageClass = KindRules(
     defaults: { DefaultRows.storageClass.apply(to: &$0) },
-    content: { $0.storageClass($1) }, update: { $0.storageClassUpdate($1, replacing: $2) })
+    content: { $0.validateStorageClass($1) },
+    update: { $0.validateStorageClassUpdate($1, replacing: $2) })
 
   private static let volumeAttributesClass = KindRules(
     admission: { BuiltInAdmission.addProtectionFinalizer(&$0, by: "kubernetes.io/vac-protection") },
-    content: { $0.volumeAttributesClass($1) },
-    update: { $0.volumeAttributesClassUpdate($1, replacing: $2) })
+    content: { $0.validateVolumeAttributesClass($1) },
+    update: { $0.validateVolumeAttributesClassUpdate($1, replacing: $2) })
 
   private static let csiDriver = KindRules(
     defaults: { driver in
@@ -118,8 +124,8 @@ extension KindRules {
         driver.edit("spec") { $0["volumeLifecycleModes"] = nil }
       }
       DefaultRows.csiDriver.apply(to: &driver)
-    }, content: { $0.csiDriver($1) },
-    update: { $0.csiDriverUpdate($1, replacing: $2) })
+    }, content: { $0.validateCSIDriver($1) },
+    update: { $0.validateCSIDriverUpdate($1, replacing: $2) })
 
   private static let csiNode = KindRules(
     defaults: { node in
@@ -129,14 +135,14 @@ extension KindRules {
         return true
       }
     },
-    content: { $0.csiNode($1) })
+    content: { $0.validateCSINode($1) })
 
   private static let volumeAttachment = KindRules(
     newStatus: { $0["status"] = ["attached": false] },
-    content: { $0.volumeAttachment($1) },
-    update: { $0.volumeAttachmentUpdate($1, replacing: $2) })
+    content: { $0.validateVolumeAttachment($1) },
+    update: { $0.validateVolumeAttachmentUpdate($1, replacing: $2) })
 
   private static let csiStorageCapacity = KindRules(
-    content: { $0.csiStorageCapacity($1) },
-    update: { $0.csiStorageCapacityUpdate($1, replacing: $2) })
+    content: { $0.validateCSIStorageCapacity($1) },
+    update: { $0.validateCSIStorageCapacityUpdate($1, replacing: $2) })
 }

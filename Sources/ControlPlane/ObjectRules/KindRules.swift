@@ -56,29 +56,30 @@ public struct KindRules: Sendable {
 
   private static let primary: [Kind: KindRules] = [
     .pod: pod, .deployment: deployment, .replicaSet: replicaSet, .namespace: namespace,
-    .node: node, .lease: KindRules(content: { $0.lease($1) }),
+    .node: node, .lease: KindRules(content: { $0.validateLease($1) }),
     .event: KindRules(
-      defaults: { DefaultRows.event.apply(to: &$0) }, content: { $0.event($1) },
-      newContent: { $0.newEvent($1) }),
+      defaults: { DefaultRows.event.apply(to: &$0) }, content: { $0.validateEvent($1) },
+      newContent: { $0.validateNewEvent($1) }),
   ]
 
   private static let pod = KindRules(
     countsGenerations: true, defaults: Defaults.pod, admission: BuiltInAdmission.admitNewPod,
     clusterAdmission: BuiltInAdmission.admitNewPodWithView,
     newStatus: { $0["status"] = .object(PodDefaults.newStatus(of: $0)) },
-    content: { $0.pod($1) },
+    content: { $0.validatePod($1) },
     newContent: {
-      $0.newPod($1)
+      $0.validateNewPod($1)
       $0.appArmorAnnotations(of: $1)
     },
-    update: { $0.podUpdate($1, replacing: $2) }, status: { $0.podStatus($1) })
+    update: { $0.validatePodUpdate($1, replacing: $2) }, status: { $0.validatePodStatus($1) })
 
   private static let deployment = KindRules(
     countsGenerations: true, defaults: Defaults.deployment,
     newStatus: { $0["status"] = .object(JSONObject()) },
-    content: { $0.deployment($1) }, update: { $0.immutableSelector($1, replacing: $2) },
+    content: { $0.validateDeployment($1) },
+    update: { $0.validateImmutableSelector($1, replacing: $2) },
     status: {
-      $0.workloadStatus(
+      $0.validateWorkloadStatus(
         $1,
         counters: [
           "replicas", "updatedReplicas", "readyReplicas", "availableReplicas",
@@ -89,24 +90,26 @@ public struct KindRules: Sendable {
   private static let replicaSet = KindRules(
     countsGenerations: true, defaults: Defaults.replicaSet,
     newStatus: { $0["status"] = ["replicas": 0] },
-    content: { $0.replicaSet($1) }, update: { $0.immutableSelector($1, replacing: $2) },
+    content: { $0.validateReplicaSet($1) },
+    update: { $0.validateImmutableSelector($1, replacing: $2) },
     status: {
-      $0.workloadStatus(
+      $0.validateWorkloadStatus(
         $1, counters: ["replicas", "fullyLabeledReplicas", "readyReplicas", "availableReplicas"])
     })
 
   private static let namespace = KindRules(
     name: NameSyntax.validateLabel, defaults: Defaults.namespaceLabel,
     admission: BuiltInAdmission.admitNewNamespace,
-    newStatus: { $0["status"] = ["phase": "Active"] }, newContent: { $0.namespaceFinalizers($1) })
+    newStatus: { $0["status"] = ["phase": "Active"] },
+    newContent: { $0.validateNamespaceFinalizers($1) })
 
   private static let node = KindRules(
     defaults: { Defaults.edit("spec", of: &$0, Defaults.nodeNetworks) },
     admission: BuiltInAdmission.admitNewNode, newStatus: Defaults.nodeStatus,
-    content: { $0.node($1) },
-    update: { $0.nodeUpdate($1, replacing: $2) },
+    content: { $0.validateNode($1) },
+    update: { $0.validateNodeUpdate($1, replacing: $2) },
     status: {
-      $0.quantities("capacity", of: $1)
-      $0.quantities("allocatable", of: $1)
+      $0.validateQuantities("capacity", of: $1)
+      $0.validateQuantities("allocatable", of: $1)
     })
 }

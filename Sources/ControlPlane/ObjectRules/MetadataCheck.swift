@@ -11,9 +11,9 @@ public enum MetadataCheck {
         validator.report(.invalid, field, value: member.value.text(), "must be a string")
       }
       if field == "labels" {
-        validator.labels(field, StringMap(value: metadata[field]))
+        validator.validateLabels(field, StringMap(value: metadata[field]))
       } else {
-        validator.annotations(StringMap(value: metadata[field]))
+        validator.validateAnnotations(StringMap(value: metadata[field]))
       }
     }
     return validator.errors

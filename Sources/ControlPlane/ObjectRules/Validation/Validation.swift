@@ -11,7 +11,7 @@ public enum Validation {
   ) -> [FieldError] {
     var validator = Validator()
     validator.apiVersion = apiVersion ?? kind.apiVersion
-    validator.metadata(of: object, kind: kind, rules)
+    validator.validateMetadata(of: object, kind: kind, rules)
     rules.content(&validator, object)
     rules.newContent(&validator, object)
     return validator.errors + (kind.custom?.errors(inNew: object) ?? [])
@@ -24,8 +24,8 @@ public enum Validation {
   ) -> [FieldError] {
     var validator = Validator()
     validator.old = old
-    validator.metadata(of: object, kind: kind, rules)
-    validator.metadataUpdate(object, replacing: old)
+    validator.validateMetadata(of: object, kind: kind, rules)
+    validator.validateMetadataUpdate(object, replacing: old)
     // Unchanged content was valid when it was written, so a metadata-only update skips it.
     if object.without("metadata") != old.without("metadata") {
       let known = validator.errors.count
@@ -50,11 +50,11 @@ public enum Validation {
     through subresource: Intent.Subresource
   ) -> [FieldError] {
     var validator = Validator()
-    validator.changedMetadata(of: object, replacing: old, kind, rules)
+    validator.validateChangedMetadata(of: object, replacing: old, kind, rules)
     switch subresource {
-    case .finalize: validator.namespaceFinalizers(object)
-    case .ephemeralContainers: validator.ephemeralContainers(object, replacing: old)
-    case .resize: validator.resize(object, replacing: old)
+    case .finalize: validator.validateNamespaceFinalizers(object)
+    case .ephemeralContainers: validator.validateEphemeralContainers(object, replacing: old)
+    case .resize: validator.validateResize(object, replacing: old)
     case .approval: return errors(inStatusOf: object, replacing: old, of: kind, rules)
     }
     return validator.errors
@@ -66,7 +66,7 @@ public enum Validation {
   ) -> [FieldError] {
     var validator = Validator()
     validator.old = old
-    validator.changedMetadata(of: object, replacing: old, kind, rules)
+    validator.validateChangedMetadata(of: object, replacing: old, kind, rules)
     validator.within("status") {
       rules.status(&$0, object["status"]?.object ?? JSONObject())
     }
@@ -75,12 +75,12 @@ public enum Validation {
 }
 
 extension Validator {
-  fileprivate mutating func changedMetadata(
+  fileprivate mutating func validateChangedMetadata(
     of object: JSONObject, replacing old: JSONObject, _ kind: Kind, _ rules: KindRules
   ) {
     let (new, before) = (object["metadata"]?.object, old["metadata"]?.object)
     guard new?.without("managedFields") != before?.without("managedFields") else { return }
-    metadata(of: object, kind: kind, rules)
-    metadataUpdate(object, replacing: old)
+    validateMetadata(of: object, kind: kind, rules)
+    validateMetadataUpdate(object, replacing: old)
   }
 }

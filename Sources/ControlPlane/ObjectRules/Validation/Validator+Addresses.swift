@@ -6,7 +6,7 @@ import Objects
 extension Validator {
   // MARK: - IPAddress
 
-  mutating func parentReference(_ object: JSONObject) {
+  mutating func validateParentReference(_ object: JSONObject) {
     guard let parent = NetworkingV1.IPAddress(object).spec.parentRef else {
       return required("spec.parentRef")
     }
@@ -14,7 +14,7 @@ extension Validator {
     if parent.name.isEmpty { required("spec.parentRef.name") }
   }
 
-  mutating func parentReferenceUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateParentReferenceUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let parent = NetworkingV1.IPAddress(object).spec.parentRef
     guard parent != NetworkingV1.IPAddress(old).spec.parentRef else { return }
     report(
@@ -25,7 +25,7 @@ extension Validator {
 
   // MARK: - ServiceCIDR
 
-  mutating func serviceNetworks(_ object: JSONObject) {
+  mutating func validateServiceCIDR(_ object: JSONObject) {
     let spec = NetworkingV1.ServiceCIDR(object).spec
     let networks = spec.cidrs
     within("spec") { validator in
@@ -36,17 +36,17 @@ extension Validator {
           value: GoText.structure("networking.ServiceCIDRSpec", spec.value),
           "may only hold up to 2 values")
       }
-      validator.each("cidrs", spec.cidrs) {
+      validator.forEach("cidrs", spec.cidrs) {
         $0.invalid(nil, $1, AddressSyntax.networkErrors($1))
       }
-      validator.oneOfEachFamily(
+      validator.validateOneOfEachFamily(
         "cidrs", networks, "may specify no more than one IP for",
         ", i.e 192.168.0.0/24 and 2001:db8::/64")
     }
   }
 
   /// An update may only add a second CIDR, of the other IP family.
-  mutating func serviceNetworksUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateServiceCIDRUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let networks = NetworkingV1.ServiceCIDR(object).spec.cidrs
     let before = NetworkingV1.ServiceCIDR(old).spec.cidrs
     guard networks.count == before.count || before.count == 1 && networks.count == 2 else {
@@ -59,7 +59,7 @@ extension Validator {
   }
 
   /// Requires at most one CIDR of each IP family. Invalid CIDRs are reported elsewhere.
-  mutating func oneOfEachFamily(
+  mutating func validateOneOfEachFamily(
     _ field: String, _ texts: [String], _ detail: String, _ example: String = ""
   ) {
     let networks = texts.compactMap(NetworkLiteral.init)
@@ -72,16 +72,16 @@ extension Validator {
   // MARK: - Status
 
   /// ValidateLoadBalancerStatus and ValidateIngressLoadBalancerStatus.
-  mutating func loadBalancerStatus(_ status: JSONObject) {
+  mutating func validateLoadBalancerStatus(_ status: JSONObject) {
     within("loadBalancer") { validator in
-      validator.each("ingress", CoreV1.ServiceStatus(status).loadBalancer.ingress) {
+      validator.forEach("ingress", CoreV1.ServiceStatus(status).loadBalancer.ingress) {
         validator, ingress in
         if !ingress.ip.isEmpty, !AddressSyntax.isAddress(ingress.ip) {
-          validator.invalidAddress(ingress.ip, "ip")
+          validator.reportInvalidAddress(ingress.ip, "ip")
         }
         let host = ingress.hostname
         guard !host.isEmpty else { return }
-        validator.subdomain("hostname", host)
+        validator.validateSubdomain("hostname", host)
         if AddressSyntax.isAddress(host) {
           validator.invalid("hostname", host, "must be a DNS name, not an IP address")
         }
@@ -91,7 +91,7 @@ extension Validator {
 
   /// Validates the addresses of a pod and its host (ValidatePodStatusUpdate). Existing addresses
   /// remain valid.
-  mutating func podStatus(_ json: JSONObject) {
+  mutating func validatePodStatus(_ json: JSONObject) {
     let (status, before) = (CoreV1.PodStatus(json), CoreV1.Pod(old ?? JSONObject()).status)
     for (list, listed, legacy, known) in [
       ("podIPs", status.podIPs.map(\.ip), status.podIP, before.podIPs.map(\.ip)),
@@ -102,7 +102,7 @@ extension Validator {
       let known = Set(known)
       for (position, address) in addresses.enumerated()
       where !known.contains(address) && !AddressSyntax.isAddress(address) {
-        invalidAddress(address, "\(list)[\(position)]")
+        reportInvalidAddress(address, "\(list)[\(position)]")
       }
       let families = addresses.compactMap { AddressLiteral($0)?.isIPv4 }
       if families.count > 1, families.count > 2 || families[0] == families[1] {

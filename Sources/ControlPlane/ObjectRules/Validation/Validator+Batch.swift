@@ -4,15 +4,15 @@ import Objects
 
 /// Validates batch/v1 (pkg/apis/batch/validation).
 extension Validator {
-  mutating func job(_ object: JSONObject) {
+  mutating func validateJob(_ object: JSONObject) {
     let spec = BatchV1.Job(object).spec
-    generatedSelector(of: spec, uid: BatchV1.Job(object).metadata.uid)
-    within("spec") { $0.jobSpec(spec) }
+    validateGeneratedSelector(of: spec, uid: BatchV1.Job(object).metadata.uid)
+    within("spec") { $0.validateJobSpec(spec) }
   }
 
   /// The pods of an Indexed Job have its name and their index as their hostname, which must be a
   /// DNS label.
-  mutating func newJob(_ object: JSONObject) {
+  mutating func validateNewJob(_ object: JSONObject) {
     let job = BatchV1.Job(object)
     guard job.spec.completionMode == "Indexed", let completions = job.spec.completions,
       completions > 0
@@ -24,18 +24,18 @@ extension Validator {
     }
   }
 
-  private mutating func jobSpec(_ spec: BatchV1.JobSpec) {
-    jobTemplateSpec(spec)
+  private mutating func validateJobSpec(_ spec: BatchV1.JobSpec) {
+    validateJobTemplateSpec(spec)
     if let selector = spec.selector {
-      within("selector") { $0.labelSelector(selector) }
+      within("selector") { $0.validateLabelSelector(selector) }
     } else {
       required("selector")
     }
-    templateMatches(spec.template, spec.selector)
+    validateTemplateMatch(spec.template, spec.selector)
   }
 
   /// Unless `manualSelector` is set, the selector must be the one generated from the Job's UID.
-  private mutating func generatedSelector(of spec: BatchV1.JobSpec, uid: String) {
+  private mutating func validateGeneratedSelector(of spec: BatchV1.JobSpec, uid: String) {
     guard spec.manualSelector != true, let selector = spec.selector else { return }
     let labels = selector.matchLabels.json.members
     let isGenerated =
@@ -50,26 +50,26 @@ extension Validator {
   }
 
   /// Validates the spec of a Job or of a CronJob's job template (validateJobSpec).
-  private mutating func jobTemplateSpec(_ spec: BatchV1.JobSpec) {
+  private mutating func validateJobTemplateSpec(_ spec: BatchV1.JobSpec) {
     for field in [
       "parallelism", "completions", "activeDeadlineSeconds", "backoffLimit",
       "ttlSecondsAfterFinished", "backoffLimitPerIndex", "maxFailedIndexes",
     ] {
-      nonnegative(field, of: spec.json)
+      validateNonnegative(field, of: spec.json)
     }
     if spec.maxFailedIndexes != nil, spec.backoffLimitPerIndex == nil {
       required("backoffLimitPerIndex", "when maxFailedIndexes is specified")
     }
-    managedBy(of: spec)
-    completionMode(of: spec)
-    jobPolicies(of: spec)
+    validateManagedBy(of: spec)
+    validateCompletionMode(of: spec)
+    validateJobPolicies(of: spec)
     within("template") { validator in
-      validator.podTemplate(spec.template)
-      validator.within("spec") { $0.jobRestartPolicy(of: spec) }
+      validator.validatePodTemplate(spec.template)
+      validator.within("spec") { $0.validateJobRestartPolicy(of: spec) }
     }
   }
 
-  private mutating func jobRestartPolicy(of spec: BatchV1.JobSpec) {
+  private mutating func validateJobRestartPolicy(of spec: BatchV1.JobSpec) {
     let policies = ["OnFailure", "Never"]
     let policy = spec.template.spec.restartPolicy
     if policy.isEmpty || policy == "Always" {
@@ -82,28 +82,28 @@ extension Validator {
     }
   }
 
-  mutating func jobUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateJobUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let spec = BatchV1.Job(object).spec
     let before = BatchV1.Job(old).spec
     within("spec") { validator in
       // Kubernetes validates the entire spec again, so errors are reported twice.
-      if spec != before { validator.jobSpec(spec) }
-      validator.completionsUpdate(spec, replacing: before)
+      if spec != before { validator.validateJobSpec(spec) }
+      validator.validateCompletionsUpdate(spec, replacing: before)
       if spec.selector != before.selector {
         validator.report(
           .invalid, "selector", value: GoText.structure("v1.LabelSelector", spec.selector?.value),
           "field is immutable")
       }
-      validator.jobTemplateUpdate(spec.template, replacing: BatchV1.Job(old))
+      validator.validateJobTemplateUpdate(spec.template, replacing: BatchV1.Job(old))
       if let mode = spec.completionMode, mode != before.completionMode {
         validator.invalid("completionMode", mode, "field is immutable")
       }
-      validator.jobPoliciesUpdate(spec, replacing: before)
+      validator.validateJobPoliciesUpdate(spec, replacing: before)
     }
   }
 
   /// An Indexed Job can be resized if `completions` and `parallelism` change together.
-  private mutating func completionsUpdate(
+  private mutating func validateCompletionsUpdate(
     _ spec: BatchV1.JobSpec, replacing before: BatchV1.JobSpec
   ) {
     let completions = spec.completions
@@ -118,7 +118,7 @@ extension Validator {
 
   /// The template is immutable, except for the scheduling fields and resources of a suspended Job
   /// that is not running.
-  private mutating func jobTemplateUpdate(
+  private mutating func validateJobTemplateUpdate(
     _ updated: CoreV1.PodTemplateSpec, replacing old: BatchV1.Job
   ) {
     var template = updated
@@ -150,9 +150,9 @@ extension Validator {
   }
 
   /// Validates a Job's status. A finished Job must have its timestamps and the matching conditions.
-  mutating func jobStatus(_ status: JSONObject) {
+  mutating func validateJobStatus(_ status: JSONObject) {
     for field in ["active", "succeeded", "failed", "ready", "terminating"] {
-      nonnegative(field, of: status)
+      validateNonnegative(field, of: status)
     }
     let conditions = BatchV1.JobStatus(status).conditions
     func hasCondition(_ type: String) -> Bool {
@@ -183,23 +183,23 @@ extension Validator {
 
   // MARK: - CronJob
 
-  mutating func cronJob(_ object: JSONObject) {
+  mutating func validateCronJob(_ object: JSONObject) {
     let spec = BatchV1.CronJob(object).spec
     within("spec") { validator in
-      validator.schedule(of: spec)
-      validator.nonnegative("startingDeadlineSeconds", spec.startingDeadlineSeconds)
-      validator.timeZone(of: spec)
-      validator.requiredOneOf(
+      validator.validateSchedule(of: spec)
+      validator.validateNonnegative("startingDeadlineSeconds", spec.startingDeadlineSeconds)
+      validator.validateTimeZone(of: spec)
+      validator.requireOneOf(
         ["Allow", "Forbid", "Replace"], "concurrencyPolicy", spec.concurrencyPolicy)
-      validator.within("jobTemplate.spec") { $0.scheduledJobSpec(spec.jobTemplate.spec) }
-      validator.nonnegative("successfulJobsHistoryLimit", spec.successfulJobsHistoryLimit)
-      validator.nonnegative("failedJobsHistoryLimit", spec.failedJobsHistoryLimit)
+      validator.within("jobTemplate.spec") { $0.validateScheduledJobSpec(spec.jobTemplate.spec) }
+      validator.validateNonnegative("successfulJobsHistoryLimit", spec.successfulJobsHistoryLimit)
+      validator.validateNonnegative("failedJobsHistoryLimit", spec.failedJobsHistoryLimit)
     }
   }
 
   /// Validates a CronJob's job template, which must not set a selector (ValidateJobTemplateSpec).
-  private mutating func scheduledJobSpec(_ spec: BatchV1.JobSpec) {
-    jobTemplateSpec(spec)
+  private mutating func validateScheduledJobSpec(_ spec: BatchV1.JobSpec) {
+    validateJobTemplateSpec(spec)
     if let selector = spec.selector {
       report(
         .invalid, "selector", value: GoText.structure("v1.LabelSelector", selector.value),
@@ -211,12 +211,12 @@ extension Validator {
   }
 
   /// Limits the name, because a timestamp is appended to it for each Job.
-  mutating func newCronJob(_ object: JSONObject) {
+  mutating func validateNewCronJob(_ object: JSONObject) {
     let name = BatchV1.CronJob(object).metadata.name
     if name.utf8.count > 52 { invalid("metadata.name", name, NameSyntax.tooLong(52)) }
   }
 
-  private mutating func schedule(of spec: BatchV1.CronJobSpec) {
+  private mutating func validateSchedule(of spec: BatchV1.CronJobSpec) {
     let schedule = spec.schedule
     guard !schedule.isEmpty else { return required("schedule") }
     do { _ = try CronSchedule(schedule) } catch { invalid("schedule", schedule, error.text) }
@@ -228,7 +228,7 @@ extension Validator {
 
   /// Validates only a changed time zone, because a once-valid zone may have been removed from the
   /// database.
-  private mutating func timeZone(of spec: BatchV1.CronJobSpec) {
+  private mutating func validateTimeZone(of spec: BatchV1.CronJobSpec) {
     guard let zone = spec.timeZone, zone != BatchV1.CronJob(old ?? JSONObject()).spec.timeZone
     else { return }
     if zone.isEmpty {

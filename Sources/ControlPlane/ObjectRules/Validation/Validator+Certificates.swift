@@ -12,7 +12,7 @@ extension Validator {
     "server auth", "signing", "timestamping",
   ]
 
-  mutating func signingRequest(_ object: JSONObject) {
+  mutating func validateSigningRequest(_ object: JSONObject) {
     let spec = CertificatesV1.CertificateSigningRequest(object).spec
     within("spec") { validator in
       let request = Base64.decode(spec.request) ?? Bytes()
@@ -27,11 +27,11 @@ extension Validator {
       }
       if spec.usages.isEmpty { validator.required("usages") }
       var seen: Set<String> = []
-      validator.each("usages", spec.usages) { validator, usage in
+      validator.forEach("usages", spec.usages) { validator, usage in
         if !Self.usages.contains(usage) { validator.unsupported(nil, usage, Self.usages) }
         if !seen.insert(usage).inserted { validator.duplicate(nil, usage) }
       }
-      validator.signer(spec.signerName)
+      validator.validateSignerName(spec.signerName)
       if let seconds = spec.expirationSeconds, seconds < 600 {
         validator.invalid(
           "expirationSeconds", seconds,
@@ -40,7 +40,7 @@ extension Validator {
     }
   }
 
-  private mutating func signer(_ name: String) {
+  private mutating func validateSignerName(_ name: String) {
     if name.isEmpty { return required("signerName") }
     if name == "kubernetes.io/legacy-unknown" {
       return invalid(
@@ -57,20 +57,20 @@ extension Validator {
     invalid("signerName", name, domain.map { "validating label \"\(parts[0])\": \($0)" })
   }
 
-  mutating func signingRequestUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateSigningRequestUpdate(_ object: JSONObject, replacing old: JSONObject) {
     guard object["spec"] != old["spec"] else { return }
     report(.invalid, "spec", value: "…", "field is immutable")
   }
 
   /// Validates the status. A decision or a certificate cannot be removed once it is set.
-  mutating func signingStatus(_ json: JSONObject) {
+  mutating func validateSigningRequestStatus(_ json: JSONObject) {
     let status = CertificatesV1.CertificateSigningRequestStatus(json)
     var seen: Set<String> = []
-    each("conditions", status.conditions) { validator, condition in
+    forEach("conditions", status.conditions) { validator, condition in
       let type = condition.type
       if type.isEmpty { validator.required("type") }
       let isDecision = SigningRequest.Decision(rawValue: type) != nil
-      validator.requiredOneOf(
+      validator.requireOneOf(
         isDecision ? ["True"] : ["False", "True", "Unknown"], "status", condition.status)
       if let opposite = ["Approved": "Denied", "Denied": "Approved"][type], seen.contains(opposite)
       {

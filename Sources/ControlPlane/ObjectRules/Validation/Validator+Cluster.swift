@@ -4,32 +4,33 @@ import Objects
 
 /// Validates Nodes, Leases and Events.
 extension Validator {
-  mutating func node(_ object: JSONObject) {
+  mutating func validateNode(_ object: JSONObject) {
     let spec = CoreV1.Node(object).spec
     // Kubernetes reports taint errors under `metadata`.
-    within("metadata") { $0.taints(of: spec) }
+    within("metadata") { $0.validateTaints(of: spec) }
     within("spec") { validator in
-      validator.each("podCIDRs", spec.podCIDRs) { validator, network in
-        if !AddressSyntax.isNetwork(network) { validator.invalidNetwork(network) }
+      validator.forEach("podCIDRs", spec.podCIDRs) { validator, network in
+        if !AddressSyntax.isNetwork(network) { validator.reportInvalidNetwork(network) }
       }
-      validator.oneOfEachFamily("podCIDRs", spec.podCIDRs, "may specify no more than one CIDR for")
+      validator.validateOneOfEachFamily(
+        "podCIDRs", spec.podCIDRs, "may specify no more than one CIDR for")
     }
     within("status") { validator in
       let status = CoreV1.Node(object).status
-      validator.quantities("capacity", of: status.json)
-      validator.quantities("allocatable", of: status.json)
+      validator.validateQuantities("capacity", of: status.json)
+      validator.validateQuantities("allocatable", of: status.json)
     }
   }
 
-  private mutating func taints(of spec: CoreV1.NodeSpec) {
+  private mutating func validateTaints(of spec: CoreV1.NodeSpec) {
     var seen: Set<String> = []
-    each("taints", spec.taints) { validator, taint in
-      validator.labelName("key", taint.key)
+    forEach("taints", spec.taints) { validator, taint in
+      validator.validateLabelName("key", taint.key)
       let messages = NameSyntax.validateLabelValue(taint.value)
       if !messages.isEmpty {
         validator.invalid("value", taint.value, messages.joined(separator: ";"))
       }
-      validator.requiredOneOf(Self.taintEffects, "effect", taint.effect)
+      validator.requireOneOf(Self.taintEffects, "effect", taint.effect)
       if !seen.insert("\(taint.effect) \(taint.key)").inserted {
         validator.report(
           .duplicate, value: GoText.structure("core.Taint", taint.value),
@@ -39,7 +40,7 @@ extension Validator {
   }
 
   /// Rejects changes to the pod networks and the identifiers of a node, once they are set.
-  mutating func nodeUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateNodeUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let before = CoreV1.Node(old).spec
     let after = CoreV1.Node(object).spec
     within("spec") { validator in
@@ -58,18 +59,18 @@ extension Validator {
     }
   }
 
-  mutating func lease(_ object: JSONObject) {
+  mutating func validateLease(_ object: JSONObject) {
     let spec = CoordinationV1.Lease(object).spec
     within("spec") { validator in
       if let seconds = spec.leaseDurationSeconds, seconds <= 0 {
         validator.invalid("leaseDurationSeconds", seconds, "must be greater than 0")
       }
-      validator.nonnegative("leaseTransitions", spec.leaseTransitions)
+      validator.validateNonnegative("leaseTransitions", spec.leaseTransitions)
     }
   }
 
   /// Validates an Event. One with an `eventTime` must identify its reporter (legacyValidateEvent).
-  mutating func event(_ object: JSONObject) {
+  mutating func validateEvent(_ object: JSONObject) {
     let event = CoreV1.Event(object)
     let namespace = event.metadata.namespace
     let involved = event.involvedObject.namespace
@@ -88,19 +89,19 @@ extension Validator {
     for field in ["reportingInstance", "action", "reason"] {
       let text = object[field]?.string ?? ""
       if text.isEmpty { required(field) }
-      maxLength(field, text, max: 128)
+      validateMaxLength(field, text, max: 128)
     }
-    maxLength("message", event.message, max: 1024)
+    validateMaxLength("message", event.message, max: 1024)
   }
 
-  private mutating func maxLength(_ field: String, _ text: String, max: Int) {
+  private mutating func validateMaxLength(_ field: String, _ text: String, max: Int) {
     guard text.utf8.count > max else { return }
     invalid(field, "", "can have at most \(max) characters")
   }
 
   /// Validates the required and the forbidden legacy fields of a new `events.k8s.io` Event
   /// (ValidateEventCreate).
-  mutating func newEvent(_ object: JSONObject) {
+  mutating func validateNewEvent(_ object: JSONObject) {
     let event = CoreV1.Event(object)
     guard apiVersion == "events.k8s.io/v1" else { return }
     if object["eventTime"]?.string == nil { required("eventTime") }

@@ -4,7 +4,7 @@ import Objects
 
 /// Validates a Service's cluster IPs and IP families (ValidateServiceClusterIPsRelatedFields).
 extension Validator {
-  mutating func clusterAddresses(_ spec: ServiceSpecFields) {
+  mutating func validateClusterIPs(_ spec: ServiceSpecFields) {
     guard spec.type != "ExternalName" else { return }
     let address = spec.fields.clusterIP
     let value = GoText.list(spec.addresses)
@@ -19,11 +19,11 @@ extension Validator {
     } else if spec.addresses[0] != address {
       report(.invalid, "clusterIPs", value: value, "first value must match `clusterIP`")
     }
-    families(spec)
-    oneOf(
+    validateIPFamilies(spec)
+    validateOneOf(
       ["PreferDualStack", "RequireDualStack", "SingleStack"], "ipFamilyPolicy",
       spec.fields.ipFamilyPolicy)
-    guard addressSyntax(spec, value) else { return }
+    guard validateAddressSyntax(spec, value) else { return }
     let parsed = spec.addresses.compactMap(AddressLiteral.init)
     if spec.addresses.count == 2, parsed.count == 2, parsed[0].isIPv4 == parsed[1].isIPv4 {
       report(
@@ -39,9 +39,9 @@ extension Validator {
     }
   }
 
-  private mutating func families(_ spec: ServiceSpecFields) {
+  private mutating func validateIPFamilies(_ spec: ServiceSpecFields) {
     var seen: Set<String> = []
-    each("ipFamilies", spec.families) { validator, family in
+    forEach("ipFamilies", spec.families) { validator, family in
       if family != "IPv4", family != "IPv6" {
         validator.unsupported(nil, family, ["IPv4", "IPv6"])
       }
@@ -50,7 +50,7 @@ extension Validator {
   }
 
   /// Returns false if any cluster IP is invalid, in which case further checks are skipped.
-  private mutating func addressSyntax(_ spec: ServiceSpecFields, _ value: String) -> Bool {
+  private mutating func validateAddressSyntax(_ spec: ServiceSpecFields, _ value: String) -> Bool {
     var areValid = true
     for (position, address) in spec.addresses.enumerated() {
       if position == 0, address == "None" {
@@ -61,7 +61,7 @@ extension Validator {
         }
       } else if !AddressSyntax.isAddress(address) {
         areValid = false
-        invalidAddress(address, "clusterIPs[\(position)]")
+        reportInvalidAddress(address, "clusterIPs[\(position)]")
       }
     }
     if spec.addresses.count > 2 {

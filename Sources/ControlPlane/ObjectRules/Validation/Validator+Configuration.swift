@@ -7,10 +7,10 @@ extension Validator {
   private static let bytesMax = 1 << 20
   private static let immutableMessage = "field is immutable when `immutable` is set"
 
-  mutating func configMap(_ object: JSONObject) {
+  mutating func validateConfigMap(_ object: JSONObject) {
     let data = CoreV1.ConfigMap(object).data.json.members
     let binary = CoreV1.ConfigMap(object).binaryData
-    var bytes = configKeys("data", of: object)
+    var bytes = validateConfigKeys("data", of: object)
     for member in data where binary[member.name] != nil {
       within("data") { validator in
         validator.within(key: member.name) {
@@ -18,7 +18,7 @@ extension Validator {
         }
       }
     }
-    bytes += configKeys("binaryData", of: object)
+    bytes += validateConfigKeys("binaryData", of: object)
     if bytes > Self.bytesMax {
       report(.tooLong, "[]", "may not be more than \(Self.bytesMax) bytes")
     }
@@ -26,7 +26,7 @@ extension Validator {
 
   /// Validates the keys, and returns the total size of the values: as text for `data`, otherwise
   /// after Base64 decoding.
-  private mutating func configKeys(_ field: String, of object: JSONObject) -> Int {
+  private mutating func validateConfigKeys(_ field: String, of object: JSONObject) -> Int {
     var bytes = 0
     within(field) { validator in
       for member in object[field]?.object?.members ?? [] {
@@ -40,11 +40,11 @@ extension Validator {
     return bytes
   }
 
-  mutating func configMapUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    immutableFields(["data", "binaryData"], object, replacing: old)
+  mutating func validateConfigMapUpdate(_ object: JSONObject, replacing old: JSONObject) {
+    validateImmutableFields(["data", "binaryData"], object, replacing: old)
   }
 
-  private mutating func immutableFields(
+  private mutating func validateImmutableFields(
     _ fields: [String], _ object: JSONObject, replacing old: JSONObject
   ) {
     guard old["immutable"]?.bool == true else { return }
@@ -59,7 +59,7 @@ extension Validator {
 
   // MARK: - Secrets
 
-  mutating func secret(_ object: JSONObject) {
+  mutating func validateSecret(_ object: JSONObject) {
     let data = CoreV1.Secret(object).data
     var bytes = 0
     within("data") { validator in
@@ -73,7 +73,7 @@ extension Validator {
     if bytes > Self.bytesMax {
       report(.tooLong, "data", "may not be more than \(Self.bytesMax) bytes")
     }
-    secretOfType(CoreV1.Secret(object), data)
+    validateSecretType(CoreV1.Secret(object), data)
   }
 
   private static func decodedBytes(_ value: JSONValue) -> Int {
@@ -81,15 +81,16 @@ extension Validator {
     return text.count / 4 * 3 - text.suffix(2).count { $0 == UInt8(ascii: "=") }
   }
 
-  private mutating func secretOfType(_ secret: CoreV1.Secret, _ data: StringMap) {
+  private mutating func validateSecretType(_ secret: CoreV1.Secret, _ data: StringMap) {
     switch secret.type {
     case "kubernetes.io/service-account-token":
       let key = "kubernetes.io/service-account.name"
       if (secret.metadata.annotations[key] ?? "").isEmpty {
         required("metadata.annotations[\(key)]")
       }
-    case "kubernetes.io/dockercfg": dockerConfiguration(".dockercfg", of: data)
-    case "kubernetes.io/dockerconfigjson": dockerConfiguration(".dockerconfigjson", of: data)
+    case "kubernetes.io/dockercfg": validateDockerConfiguration(".dockercfg", of: data)
+    case "kubernetes.io/dockerconfigjson":
+      validateDockerConfiguration(".dockerconfigjson", of: data)
     case "kubernetes.io/basic-auth":
       if data["username"] == nil, data["password"] == nil {
         for key in ["username", "password"] { required("data[\(key)]") }
@@ -102,7 +103,7 @@ extension Validator {
     }
   }
 
-  private mutating func dockerConfiguration(_ key: String, of data: StringMap) {
+  private mutating func validateDockerConfiguration(_ key: String, of data: StringMap) {
     guard let text = data[key] else { return required("data[\(key)]") }
     do {
       _ = try JSONValue(parsing: Base64.decode(text) ?? Bytes())
@@ -123,13 +124,14 @@ extension Validator {
     }
   }
 
-  mutating func secretUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    immutable("type", of: object, replacing: old)
-    immutableFields(["data"], object, replacing: old)
+  mutating func validateSecretUpdate(_ object: JSONObject, replacing old: JSONObject) {
+    validateImmutable("type", of: object, replacing: old)
+    validateImmutableFields(["data"], object, replacing: old)
   }
 
   /// Reports a change of an immutable string field. A missing field equals an empty string.
-  mutating func immutable(_ field: String, of object: JSONObject, replacing old: JSONObject) {
+  mutating func validateImmutable(_ field: String, of object: JSONObject, replacing old: JSONObject)
+  {
     let text = object[field]?.string ?? ""
     guard text != old[field]?.string ?? "" else { return }
     invalid(field, text, "field is immutable")

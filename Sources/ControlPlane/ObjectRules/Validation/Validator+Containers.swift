@@ -4,33 +4,33 @@ import Objects
 
 /// Validates core/v1 Container.
 extension Validator {
-  mutating func containers(of spec: CoreV1.PodSpec, volumes: PodVolumeNames) {
+  mutating func validateContainers(of spec: CoreV1.PodSpec, volumes: PodVolumeNames) {
     if spec.containers.isEmpty { required("containers") }
     var names: Set<String> = []
     var hostPorts: Set<String> = []
-    each("containers", spec.containers) { validator, container in
-      validator.container(container, volumes: volumes)
+    forEach("containers", spec.containers) { validator, container in
+      validator.validateContainer(container, volumes: volumes)
       let name = container.name
       if !names.insert(name).inserted { validator.duplicate("name", name) }
-      validator.lifecycle(of: container)
-      validator.probes(of: container)
-      validator.restartRules(of: container, isSidecar: false)
-      validator.hostPorts(of: container, seen: &hostPorts)
+      validator.validateLifecycle(of: container)
+      validator.validateProbes(of: container)
+      validator.validateRestartRules(of: container, isSidecar: false)
+      validator.validateHostPorts(of: container, seen: &hostPorts)
     }
-    initContainers(of: spec, volumes: volumes, names: &names)
+    validateInitContainers(of: spec, volumes: volumes, names: &names)
   }
 
-  private mutating func initContainers(
+  private mutating func validateInitContainers(
     of spec: CoreV1.PodSpec, volumes: PodVolumeNames, names: inout Set<String>
   ) {
-    each("initContainers", spec.initContainers) { validator, container in
-      validator.container(container, volumes: volumes)
+    forEach("initContainers", spec.initContainers) { validator, container in
+      validator.validateContainer(container, volumes: volumes)
       let name = container.name
       if !name.isEmpty, !names.insert(name).inserted { validator.duplicate("name", name) }
-      validator.restartRules(of: container, isSidecar: container.restartPolicy == "Always")
+      validator.validateRestartRules(of: container, isSidecar: container.restartPolicy == "Always")
       if container.restartPolicy == "Always" {
-        validator.lifecycle(of: container)
-        validator.probes(of: container)
+        validator.validateLifecycle(of: container)
+        validator.validateProbes(of: container)
         return
       }
       for field in ["lifecycle", "livenessProbe", "readinessProbe", "startupProbe"]
@@ -41,8 +41,8 @@ extension Validator {
     }
   }
 
-  private mutating func restartRules(of container: CoreV1.Container, isSidecar: Bool) {
-    oneOf(["Always", "Never", "OnFailure"], "restartPolicy", container.restartPolicy)
+  private mutating func validateRestartRules(of container: CoreV1.Container, isSidecar: Bool) {
+    validateOneOf(["Always", "Never", "OnFailure"], "restartPolicy", container.restartPolicy)
     guard !container.restartPolicyRules.isEmpty else { return }
     if container.restartPolicy == nil {
       required("restartPolicy", "must be specified together with restartPolicyRules")
@@ -50,7 +50,7 @@ extension Validator {
     if container.restartPolicyRules.count > 20 {
       report(.tooLong, "restartPolicyRules", "may not have more than 20 rules")
     }
-    each("restartPolicyRules", container.restartPolicyRules) { validator, rule in
+    forEach("restartPolicyRules", container.restartPolicyRules) { validator, rule in
       let actions = (isSidecar ? [] : ["Restart"]) + ["RestartAllContainers"]
       if !actions.contains(rule.action) { validator.unsupported("action", rule.action, actions) }
       guard let codes = rule.exitCodes else { return validator.required("exitCodes") }
@@ -63,24 +63,24 @@ extension Validator {
     }
   }
 
-  mutating func container(_ container: CoreV1.Container, volumes: PodVolumeNames) {
-    requiredName("name", container.name, NameSyntax.validateLabel)
+  mutating func validateContainer(_ container: CoreV1.Container, volumes: PodVolumeNames) {
+    requireName("name", container.name, NameSyntax.validateLabel)
     if container.image.isEmpty { required("image") }
-    oneOf(["File", "FallbackToLogsOnError"], "terminationMessagePolicy", of: container.json)
-    ports(of: container)
-    environment(of: container, volumes: volumes)
-    mounts(of: container, volumes: volumes)
-    devices(of: container, volumes: volumes)
-    requiredOneOf(
-      ["Always", "IfNotPresent", "Never"], "imagePullPolicy", container.imagePullPolicy)
-    within("resources") { $0.resources(container.resources) }
-    resizePolicy(of: container)
-    securityContext(of: container)
+    validateOneOf(
+      ["File", "FallbackToLogsOnError"], "terminationMessagePolicy", of: container.json)
+    validatePorts(of: container)
+    validateEnvironment(of: container, volumes: volumes)
+    validateMounts(of: container, volumes: volumes)
+    validateDevices(of: container, volumes: volumes)
+    requireOneOf(["Always", "IfNotPresent", "Never"], "imagePullPolicy", container.imagePullPolicy)
+    within("resources") { $0.validateResources(container.resources) }
+    validateResizePolicy(of: container)
+    validateSecurityContext(of: container)
   }
 
-  private mutating func ports(of container: CoreV1.Container) {
+  private mutating func validatePorts(of container: CoreV1.Container) {
     var names: Set<String> = []
-    each("ports", container.ports) { validator, port in
+    forEach("ports", container.ports) { validator, port in
       if !port.name.isEmpty {
         let messages = NameSyntax.validatePortName(port.name)
         validator.invalid("name", port.name, messages)
@@ -91,19 +91,19 @@ extension Validator {
       if port.containerPort == 0 {
         validator.required("containerPort")
       } else {
-        validator.portNumber("containerPort", port.containerPort)
+        validator.validatePortNumber("containerPort", port.containerPort)
       }
-      if port.hostPort != 0 { validator.portNumber("hostPort", port.hostPort) }
-      validator.requiredOneOf(["SCTP", "TCP", "UDP"], "protocol", port.protocol)
+      if port.hostPort != 0 { validator.validatePortNumber("hostPort", port.hostPort) }
+      validator.requireOneOf(["SCTP", "TCP", "UDP"], "protocol", port.protocol)
     }
   }
 
-  mutating func portNumber(_ field: String, _ number: Int64) {
+  mutating func validatePortNumber(_ field: String, _ number: Int64) {
     for message in NameSyntax.validatePortNumber(number) { invalid(field, number, message) }
   }
 
   /// No two containers may use the same host port.
-  private mutating func hostPorts(of container: CoreV1.Container, seen: inout Set<String>) {
+  private mutating func validateHostPorts(of container: CoreV1.Container, seen: inout Set<String>) {
     for (position, port) in container.ports.enumerated() where port.hostPort != 0 {
       let text = "\(port.protocol)/\(port.hostIP)/\(port.hostPort)"
       if !seen.insert(text).inserted { duplicate("ports[\(position)].hostPort", text) }
@@ -126,18 +126,19 @@ extension Validator {
     "fieldRef", "resourceFieldRef", "configMapKeyRef", "secretKeyRef", "fileKeyRef",
   ]
 
-  private mutating func environment(of container: CoreV1.Container, volumes: PodVolumeNames) {
-    each("env", container.env) { validator, variable in
-      validator.requiredName("name", variable.name, NameSyntax.validateEnvironmentName)
-      validator.valueFrom(of: variable, volumes: volumes)
+  private mutating func validateEnvironment(of container: CoreV1.Container, volumes: PodVolumeNames)
+  {
+    forEach("env", container.env) { validator, variable in
+      validator.requireName("name", variable.name, NameSyntax.validateEnvironmentName)
+      validator.validateValueFrom(of: variable, volumes: volumes)
     }
-    each("envFrom", container.envFrom) { validator, source in
+    forEach("envFrom", container.envFrom) { validator, source in
       if !source.prefix.isEmpty {
         validator.invalid(
           "prefix", source.prefix, NameSyntax.validateEnvironmentName(source.prefix))
       }
-      validator.subdomain("configMapRef.name", source.configMapRef?.name)
-      validator.subdomain("secretRef.name", source.secretRef?.name)
+      validator.validateSubdomain("configMapRef.name", source.configMapRef?.name)
+      validator.validateSubdomain("secretRef.name", source.secretRef?.name)
     }
     // Kubernetes reports the path of the list, not of the element.
     for source in container.envFrom {
@@ -149,18 +150,22 @@ extension Validator {
     }
   }
 
-  private mutating func valueFrom(of variable: CoreV1.EnvVar, volumes: PodVolumeNames) {
+  private mutating func validateValueFrom(of variable: CoreV1.EnvVar, volumes: PodVolumeNames) {
     guard let source = variable.valueFrom else { return }
     within("valueFrom") { validator in
-      validator.ifObject("fieldRef", source.fieldRef) { $0.fieldReference($1) }
-      validator.ifObject("resourceFieldRef", source.resourceFieldRef) { $0.resourceReference($1) }
+      validator.ifObject("fieldRef", source.fieldRef) { $0.validateFieldReference($1) }
+      validator.ifObject("resourceFieldRef", source.resourceFieldRef) {
+        $0.validateResourceReference($1)
+      }
       validator.ifObject("configMapKeyRef", source.configMapKeyRef) {
-        $0.keyReference(name: $1.name, key: $1.key)
+        $0.validateKeyReference(name: $1.name, key: $1.key)
       }
       validator.ifObject("secretKeyRef", source.secretKeyRef) {
-        $0.keyReference(name: $1.name, key: $1.key)
+        $0.validateKeyReference(name: $1.name, key: $1.key)
       }
-      validator.ifObject("fileKeyRef", source.fileKeyRef) { $0.fileReference($1, volumes: volumes) }
+      validator.ifObject("fileKeyRef", source.fileKeyRef) {
+        $0.validateFileReference($1, volumes: volumes)
+      }
       let count = Self.sources.count { source.json[$0]?.object != nil }
       if count == 0 {
         validator.invalid(
@@ -175,10 +180,11 @@ extension Validator {
     }
   }
 
-  private mutating func fileReference(_ reference: CoreV1.FileKeySelector, volumes: PodVolumeNames)
-  {
-    requiredTexts(["key", "volumeName", "path"], of: reference.json)
-    noBacksteps("path", reference.path)
+  private mutating func validateFileReference(
+    _ reference: CoreV1.FileKeySelector, volumes: PodVolumeNames
+  ) {
+    requireStrings(["key", "volumeName", "path"], of: reference.json)
+    validateNoBacksteps("path", reference.path)
     guard !reference.volumeName.isEmpty, !volumes.emptyDirs.contains(reference.volumeName) else {
       return
     }
@@ -188,13 +194,13 @@ extension Validator {
     invalid("volumeName", reference.volumeName, "must be an emptyDir volume")
   }
 
-  private mutating func keyReference(name: String, key: String) {
-    subdomain("name", name)
-    requiredName("key", key, NameSyntax.validateConfigKey)
+  private mutating func validateKeyReference(name: String, key: String) {
+    validateSubdomain("name", name)
+    requireName("key", key, NameSyntax.validateConfigKey)
   }
 
-  private mutating func fieldReference(_ reference: CoreV1.ObjectFieldSelector) {
-    requiredOneOf(["v1"], "apiVersion", reference.apiVersion)
+  private mutating func validateFieldReference(_ reference: CoreV1.ObjectFieldSelector) {
+    requireOneOf(["v1"], "apiVersion", reference.apiVersion)
     let path = reference.fieldPath
     guard !path.isEmpty else { return required("fieldPath") }
     // A single label or annotation: metadata.labels['a'].
@@ -212,7 +218,7 @@ extension Validator {
     "requests.ephemeral-storage", "requests.memory",
   ]
 
-  mutating func resourceReference(_ reference: CoreV1.ResourceFieldSelector) {
+  mutating func validateResourceReference(_ reference: CoreV1.ResourceFieldSelector) {
     let resource = reference.resource
     if resource.isEmpty {
       required("resource")
@@ -223,12 +229,12 @@ extension Validator {
 
   // MARK: - Mounts
 
-  private mutating func mounts(of container: CoreV1.Container, volumes: PodVolumeNames) {
+  private mutating func validateMounts(of container: CoreV1.Container, volumes: PodVolumeNames) {
     guard !container.volumeMounts.isEmpty else { return }
     var paths: Set<String> = []
     let devices = Set(container.volumeDevices.map(\.name))
     let devicePaths = Set(container.volumeDevices.map(\.devicePath))
-    each("volumeMounts", container.volumeMounts) { validator, mount in
+    forEach("volumeMounts", container.volumeMounts) { validator, mount in
       let name = mount.name
       if name.isEmpty { validator.required("name") }
       if !volumes.names.contains(name) {
@@ -251,17 +257,19 @@ extension Validator {
     // Kubernetes reports the path of the list, not of the element.
     within("volumeMounts") { validator in
       for mount in container.volumeMounts {
-        validator.descendingPath("subPath", mount.subPath)
-        validator.descendingPath("subPathExpr", mount.subPathExpr)
-        validator.propagation(of: mount, in: container)
-        validator.recursiveReadOnly(of: mount)
+        validator.validateDescendingPath("subPath", mount.subPath)
+        validator.validateDescendingPath("subPathExpr", mount.subPathExpr)
+        validator.validatePropagation(of: mount, in: container)
+        validator.validateRecursiveReadOnly(of: mount)
       }
     }
   }
 
-  private mutating func propagation(of mount: CoreV1.VolumeMount, in container: CoreV1.Container) {
+  private mutating func validatePropagation(
+    of mount: CoreV1.VolumeMount, in container: CoreV1.Container
+  ) {
     guard let mode = mount.mountPropagation else { return }
-    oneOf(["Bidirectional", "HostToContainer", "None"], "mountPropagation", mode)
+    validateOneOf(["Bidirectional", "HostToContainer", "None"], "mountPropagation", mode)
     if mode == "Bidirectional", container.securityContext?.privileged != true {
       forbidden(
         "mountPropagation",
@@ -270,7 +278,7 @@ extension Validator {
   }
 
   /// Validates `recursiveReadOnly` (validateMountRecursiveReadOnly).
-  private mutating func recursiveReadOnly(of mount: CoreV1.VolumeMount) {
+  private mutating func validateRecursiveReadOnly(of mount: CoreV1.VolumeMount) {
     let field = "recursiveReadOnly"
     guard let mode = mount.recursiveReadOnly, mode != "Disabled" else { return }
     guard ["Enabled", "IfPossible"].contains(mode) else {
@@ -283,12 +291,12 @@ extension Validator {
   }
 
   /// Requires a relative path that does not leave its base directory (validateLocalDescendingPath).
-  mutating func descendingPath(_ field: String, _ path: String) {
+  mutating func validateDescendingPath(_ field: String, _ path: String) {
     if path.hasPrefix(bytes: "/") { invalid(field, path, "must be a relative path") }
-    noBacksteps(field, path)
+    validateNoBacksteps(field, path)
   }
 
-  mutating func noBacksteps(_ field: String, _ path: String) {
+  mutating func validateNoBacksteps(_ field: String, _ path: String) {
     if path.split(byte: "/").contains("..") {
       invalid(field, path, "must not contain '..'")
     }
@@ -296,13 +304,13 @@ extension Validator {
 
   // MARK: - Security
 
-  private mutating func securityContext(of container: CoreV1.Container) {
+  private mutating func validateSecurityContext(of container: CoreV1.Container) {
     guard let context = container.securityContext else { return }
     within("securityContext") { validator in
-      validator.userOrGroupID("runAsUser", context.runAsUser)
-      validator.userOrGroupID("runAsGroup", context.runAsGroup)
-      validator.oneOf(["Default", "Unmasked"], "procMount", context.procMount)
-      validator.profiles(context.seccompProfile, context.appArmorProfile)
+      validator.validateUserOrGroupID("runAsUser", context.runAsUser)
+      validator.validateUserOrGroupID("runAsGroup", context.runAsGroup)
+      validator.validateOneOf(["Default", "Unmasked"], "procMount", context.procMount)
+      validator.validateProfiles(context.seccompProfile, context.appArmorProfile)
       guard context.allowPrivilegeEscalation == false else { return }
       let dump = GoText.structure("core.SecurityContext", context.value)
       if context.privileged == true {

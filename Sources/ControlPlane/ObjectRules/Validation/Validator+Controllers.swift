@@ -7,40 +7,40 @@ import Objects
 extension Validator {
   // MARK: - DaemonSet
 
-  mutating func daemonSet(_ object: JSONObject) {
+  mutating func validateDaemonSet(_ object: JSONObject) {
     let spec = AppsV1.DaemonSet(object).spec
     let template = spec.template
     within("spec") { validator in
-      validator.ifObject("selector", spec.selector) { $0.labelSelector($1) }
-      validator.templateMatches(spec.template, spec.selector)
-      if let selector = spec.selector { validator.nonemptySelector(selector, "daemonset") }
+      validator.ifObject("selector", spec.selector) { $0.validateLabelSelector($1) }
+      validator.validateTemplateMatch(spec.template, spec.selector)
+      if let selector = spec.selector { validator.validateNonemptySelector(selector, "daemonset") }
       validator.within("template") { validator in
-        validator.podTemplate(template)
-        validator.longRunningTemplate(template, "DaemonSet")
+        validator.validatePodTemplate(template)
+        validator.validateLongRunningTemplate(template, "DaemonSet")
       }
-      validator.nonnegative("minReadySeconds", spec.minReadySeconds)
-      validator.daemonSetStrategy(of: spec)
-      validator.nonnegative("revisionHistoryLimit", spec.revisionHistoryLimit)
+      validator.validateNonnegative("minReadySeconds", spec.minReadySeconds)
+      validator.validateDaemonSetStrategy(of: spec)
+      validator.validateNonnegative("revisionHistoryLimit", spec.revisionHistoryLimit)
     }
   }
 
   /// Checks that the selector matches the template's labels. An invalid selector is reported
   /// separately.
-  mutating func templateMatches(
+  mutating func validateTemplateMatch(
     _ template: CoreV1.PodTemplateSpec, _ selector: MetaV1.LabelSelector?
   ) {
     guard let selector = try? LabelSelector(json: selector?.value) else { return }
-    within("template") { $0.templateLabels(template.metadata, selectedBy: selector) }
+    within("template") { $0.validateTemplateLabels(template.metadata, selectedBy: selector) }
   }
 
-  mutating func nonemptySelector(_ selector: MetaV1.LabelSelector, _ kind: String) {
+  mutating func validateNonemptySelector(_ selector: MetaV1.LabelSelector, _ kind: String) {
     guard selector.matchLabels.isEmpty, selector.matchExpressions.isEmpty else { return }
     report(
       .invalid, "selector", value: GoText.structure("v1.LabelSelector", selector.value),
       "empty selector is invalid for \(kind)")
   }
 
-  private mutating func daemonSetStrategy(of spec: AppsV1.DaemonSetSpec) {
+  private mutating func validateDaemonSetStrategy(of spec: AppsV1.DaemonSetSpec) {
     let strategy = spec.updateStrategy
     switch strategy.type {
     case "OnDelete": break
@@ -48,7 +48,7 @@ extension Validator {
       guard let rolling = strategy.rollingUpdate else {
         return required("updateStrategy.rollingUpdate")
       }
-      within("updateStrategy.rollingUpdate") { $0.daemonSetRolling(rolling) }
+      within("updateStrategy.rollingUpdate") { $0.validateDaemonSetRollingUpdate(rolling) }
     default:
       report(
         .unsupported, "updateStrategy",
@@ -57,11 +57,11 @@ extension Validator {
     }
   }
 
-  private mutating func daemonSetRolling(_ rolling: AppsV1.RollingUpdateDaemonSet) {
-    let unavailable = countOrPercent("maxUnavailable", rolling.maxUnavailable)
-    let surge = countOrPercent("maxSurge", rolling.maxSurge)
-    atMost100Percent("maxUnavailable", unavailable)
-    atMost100Percent("maxSurge", surge)
+  private mutating func validateDaemonSetRollingUpdate(_ rolling: AppsV1.RollingUpdateDaemonSet) {
+    let unavailable = validateCountOrPercent("maxUnavailable", rolling.maxUnavailable)
+    let surge = validateCountOrPercent("maxSurge", rolling.maxSurge)
+    validateAtMost100Percent("maxUnavailable", unavailable)
+    validateAtMost100Percent("maxSurge", surge)
     switch (Self.number(unavailable) != 0, Self.number(surge) != 0) {
     case (true, true):
       report(
@@ -73,53 +73,53 @@ extension Validator {
   }
 
   /// Rejects a percentage above 100.
-  mutating func atMost100Percent(_ field: String, _ value: IntOrString) {
+  mutating func validateAtMost100Percent(_ field: String, _ value: IntOrString) {
     guard let percent = value.percent, percent > 100 else { return }
     report(
       .invalid, field, value: GoText.intOrString(value), "must not be greater than 100%")
   }
 
-  mutating func daemonSetStatus(_ status: JSONObject) {
+  mutating func validateDaemonSetStatus(_ status: JSONObject) {
     for counter in [
       "currentNumberScheduled", "numberMisscheduled", "desiredNumberScheduled", "numberReady",
       "observedGeneration", "updatedNumberScheduled", "numberAvailable", "numberUnavailable",
       "collisionCount",
     ] {
-      nonnegative(counter, of: status)
+      validateNonnegative(counter, of: status)
     }
   }
 
   // MARK: - StatefulSet
 
-  mutating func statefulSet(_ object: JSONObject) {
+  mutating func validateStatefulSet(_ object: JSONObject) {
     let spec = AppsV1.StatefulSet(object).spec
     within("spec") { validator in
-      validator.podManagement(of: spec)
-      validator.statefulSetStrategy(of: spec)
+      validator.validatePodManagement(of: spec)
+      validator.validateStatefulSetStrategy(of: spec)
       validator.ifObject(
         "persistentVolumeClaimRetentionPolicy", spec.persistentVolumeClaimRetentionPolicy
       ) { validator, policy in
         for field in ["whenDeleted", "whenScaled"] {
-          validator.oneOf(["Delete", "Retain"], field, of: policy.json)
+          validator.validateOneOf(["Delete", "Retain"], field, of: policy.json)
         }
       }
-      validator.nonnegative("replicas", spec.replicas)
-      validator.nonnegative("minReadySeconds", spec.minReadySeconds)
-      validator.ifObject("ordinals", spec.ordinals) { $0.nonnegative("start", $1.start) }
+      validator.validateNonnegative("replicas", spec.replicas)
+      validator.validateNonnegative("minReadySeconds", spec.minReadySeconds)
+      validator.ifObject("ordinals", spec.ordinals) { $0.validateNonnegative("start", $1.start) }
       if let selector = spec.selector {
-        validator.within("selector") { $0.labelSelector(selector) }
-        validator.nonemptySelector(selector, "statefulset")
+        validator.within("selector") { $0.validateLabelSelector(selector) }
+        validator.validateNonemptySelector(selector, "statefulset")
       } else {
         validator.required("selector")
       }
-      validator.templateMatches(spec.template, spec.selector)
-      validator.each("volumeClaimTemplates", spec.volumeClaimTemplates) { validator, claim in
-        validator.persistentVolumeClaim(claim.json)
+      validator.validateTemplateMatch(spec.template, spec.selector)
+      validator.forEach("volumeClaimTemplates", spec.volumeClaimTemplates) { validator, claim in
+        validator.validatePersistentVolumeClaim(claim.json)
       }
       let template = Self.templateWithClaims(of: spec)
       validator.within("template") { validator in
-        validator.podTemplate(template)
-        validator.longRunningTemplate(template, "StatefulSet")
+        validator.validatePodTemplate(template)
+        validator.validateLongRunningTemplate(template, "StatefulSet")
       }
     }
   }
@@ -143,7 +143,7 @@ extension Validator {
     return template
   }
 
-  private mutating func podManagement(of spec: AppsV1.StatefulSetSpec) {
+  private mutating func validatePodManagement(of spec: AppsV1.StatefulSetSpec) {
     switch spec.podManagementPolicy {
     case "": required("podManagementPolicy")
     case "OrderedReady", "Parallel": break
@@ -152,7 +152,7 @@ extension Validator {
     }
   }
 
-  private mutating func statefulSetStrategy(of spec: AppsV1.StatefulSetSpec) {
+  private mutating func validateStatefulSetStrategy(of spec: AppsV1.StatefulSetSpec) {
     let strategy = spec.updateStrategy
     let rolling = strategy.rollingUpdate
     switch strategy.type {
@@ -165,7 +165,7 @@ extension Validator {
           "only allowed for updateStrategy 'RollingUpdate'")
       }
     case "RollingUpdate":
-      ifObject("updateStrategy.rollingUpdate", rolling) { $0.statefulSetRolling($1) }
+      ifObject("updateStrategy.rollingUpdate", rolling) { $0.validateStatefulSetRollingUpdate($1) }
     default:
       report(
         .invalid, "updateStrategy",
@@ -174,14 +174,16 @@ extension Validator {
     }
   }
 
-  private mutating func statefulSetRolling(_ rolling: AppsV1.RollingUpdateStatefulSetStrategy) {
-    nonnegative("partition", rolling.partition)
+  private mutating func validateStatefulSetRollingUpdate(
+    _ rolling: AppsV1.RollingUpdateStatefulSetStrategy
+  ) {
+    validateNonnegative("partition", rolling.partition)
     guard rolling.maxUnavailable != nil else { return }
-    let unavailable = countOrPercent("maxUnavailable", rolling.maxUnavailable)
+    let unavailable = validateCountOrPercent("maxUnavailable", rolling.maxUnavailable)
     if Self.number(unavailable) == 0 {
       report(.invalid, "maxUnavailable", value: GoText.intOrString(unavailable), "cannot be 0")
     }
-    atMost100Percent("maxUnavailable", unavailable)
+    validateAtMost100Percent("maxUnavailable", unavailable)
   }
 
   private static let statefulSetImmutableMessage = """
@@ -190,7 +192,7 @@ extension Validator {
     'minReadySeconds' are forbidden
     """
 
-  mutating func statefulSetUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateStatefulSetUpdate(_ object: JSONObject, replacing old: JSONObject) {
     func immutablePart(_ object: JSONObject) -> JSONObject? {
       object["spec"]?.object?.without(
         "replicas", "ordinals", "template", "updateStrategy", "revisionHistoryLimit",
@@ -201,10 +203,10 @@ extension Validator {
     }
   }
 
-  mutating func statefulSetStatus(_ status: JSONObject) {
+  mutating func validateStatefulSetStatus(_ status: JSONObject) {
     let counters = ["readyReplicas", "currentReplicas", "updatedReplicas", "availableReplicas"]
     for counter in ["replicas"] + counters + ["observedGeneration", "collisionCount"] {
-      nonnegative(counter, of: status)
+      validateNonnegative(counter, of: status)
     }
     let counts = AppsV1.StatefulSetStatus(status)
     for counter in counters {
@@ -219,26 +221,27 @@ extension Validator {
 
   // MARK: - ReplicationController, PodTemplate, ControllerRevision
 
-  mutating func replicationController(_ object: JSONObject) {
+  mutating func validateReplicationController(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     let labels = spec["selector"]?.object ?? JSONObject()
     within("spec") { validator in
-      validator.nonnegative("minReadySeconds", of: spec)
+      validator.validateNonnegative("minReadySeconds", of: spec)
       if labels.isEmpty { validator.required("selector") }
-      validator.nonnegative("replicas", of: spec)
+      validator.validateNonnegative("replicas", of: spec)
       guard let template = spec["template"]?.object.map({ CoreV1.PodTemplateSpec($0) }) else {
         return validator.required("template")
       }
       validator.within("template") { validator in
-        validator.controllerLabels(template, labels)
-        validator.podTemplate(template)
-        validator.longRunningTemplate(template, "ReplicationController")
+        validator.validateControllerLabels(template, labels)
+        validator.validatePodTemplate(template)
+        validator.validateLongRunningTemplate(template, "ReplicationController")
       }
     }
   }
 
-  private mutating func controllerLabels(_ template: CoreV1.PodTemplateSpec, _ selector: JSONObject)
-  {
+  private mutating func validateControllerLabels(
+    _ template: CoreV1.PodTemplateSpec, _ selector: JSONObject
+  ) {
     let labels = template.metadata.json["labels"]
     guard selector.members.contains(where: { labels?[$0.name] != $0.value }) else { return }
     report(
@@ -246,19 +249,19 @@ extension Validator {
       "`selector` does not match template `labels`")
   }
 
-  mutating func podTemplateObject(_ object: JSONObject) {
+  mutating func validatePodTemplateObject(_ object: JSONObject) {
     let template = CoreV1.PodTemplateSpec(value: object["template"])
-    within("template") { $0.podTemplate(template) }
+    within("template") { $0.validatePodTemplate(template) }
   }
 
-  mutating func controllerRevision(_ object: JSONObject) {
+  mutating func validateControllerRevision(_ object: JSONObject) {
     if object["data"] == nil || object["data"]?.isNull == true {
       required("data", "data is mandatory")
     }
-    nonnegative("revision", AppsV1.ControllerRevision(object).revision)
+    validateNonnegative("revision", AppsV1.ControllerRevision(object).revision)
   }
 
-  mutating func controllerRevisionUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateControllerRevisionUpdate(_ object: JSONObject, replacing old: JSONObject) {
     guard object["data"] != old["data"] else { return }
     report(
       .invalid, "data", value: GoText.structure("runtime.RawExtension", object["data"]),

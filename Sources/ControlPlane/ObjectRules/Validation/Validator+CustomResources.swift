@@ -5,7 +5,7 @@ import Objects
 /// Validates apiextensions.k8s.io/v1 CustomResourceDefinition. Error paths are those of Kubernetes'
 /// internal type, such as `spec.validation`.
 extension Validator {
-  mutating func customResource(_ object: JSONObject) {
+  mutating func validateCRD(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     let names = spec["names"]?.object ?? JSONObject()
     let group = spec["group"]?.string ?? ""
@@ -15,20 +15,20 @@ extension Validator {
     }
     let versions = (spec["versions"]?.array ?? []).map { $0.object ?? JSONObject() }
     within("spec") { validator in
-      validator.definitionGroup(group)
-      validator.requiredOneOf(["Cluster", "Namespaced"], "scope", of: spec)
-      validator.definitionVersions(versions)
+      validator.validateDefinitionGroup(group)
+      validator.requireOneOf(["Cluster", "Namespaced"], "scope", of: spec)
+      validator.validateDefinitionVersions(versions)
       validator.within("names") { validator in
         for field in ["plural", "singular", "kind", "listKind"]
         where (names[field]?.string ?? "").isEmpty {
           validator.required(field)
         }
-        validator.definitionNames(names)
+        validator.validateDefinitionNames(names)
       }
-      validator.sharedParts(of: versions)
-      validator.ifObject("conversion", of: spec) { $0.conversion($1) }
+      validator.validateSharedParts(of: versions)
+      validator.ifObject("conversion", of: spec) { $0.validateConversion($1) }
     }
-    storedVersions(of: object, versions)
+    validateStoredVersions(of: object, versions)
     if spec["preserveUnknownFields"] == true {
       report(
         .invalid, "spec.preserveUnknownFields", value: "true",
@@ -37,7 +37,7 @@ extension Validator {
     }
   }
 
-  private mutating func definitionGroup(_ group: String) {
+  private mutating func validateDefinitionGroup(_ group: String) {
     let messages = NameSyntax.validateSubdomain(group)
     if group.isEmpty {
       required("group")
@@ -49,7 +49,7 @@ extension Validator {
   }
 
   /// Checks `spec.names` or `status.acceptedNames`. A missing name is not an error here.
-  mutating func definitionNames(_ names: JSONObject) {
+  mutating func validateDefinitionNames(_ names: JSONObject) {
     for field in ["plural", "singular", "kind", "listKind"] {
       guard let name = names[field]?.string, !name.isEmpty else { continue }
       let isKind = field == "kind" || field == "listKind"
@@ -59,7 +59,7 @@ extension Validator {
       invalid(field, name, prefix + messages.joined(separator: ","))
     }
     for field in ["shortNames", "categories"] {
-      eachString(field, of: names) { $0.invalid(nil, $1, NameSyntax.validateServiceName($1)) }
+      forEachString(field, of: names) { $0.invalid(nil, $1, NameSyntax.validateServiceName($1)) }
     }
     if let kind = names["kind"]?.string, !kind.isEmpty, names["listKind"] == names["kind"] {
       invalid("listKind", kind, "kind and listKind may not be the same")
@@ -67,7 +67,7 @@ extension Validator {
   }
 
   /// A CRD in a Kubernetes project group needs an API approval annotation.
-  mutating func apiApproval(of object: JSONObject, replacing old: JSONObject?) {
+  mutating func validateAPIApproval(of object: JSONObject, replacing old: JSONObject?) {
     let group = object["spec"]?["group"]?.string ?? ""
     let key = "api-approved.kubernetes.io"
     let text = AnyKind.Object(object).metadata.annotations[key] ?? ""
@@ -86,8 +86,8 @@ extension Validator {
     }
   }
 
-  private mutating func conversion(_ conversion: JSONObject) {
-    requiredOneOf(["None", "Webhook"], "strategy", of: conversion)
+  private mutating func validateConversion(_ conversion: JSONObject) {
+    requireOneOf(["None", "Webhook"], "strategy", of: conversion)
     let webhook = conversion["webhook"]?.object ?? JSONObject()
     let client = webhook["clientConfig"]
     let versions = (webhook["conversionReviewVersions"]?.array ?? []).compactMap(\.string)
@@ -100,12 +100,12 @@ extension Validator {
     if let client {
       var hook = JSONObject()
       hook["webhookClientConfig"] = client
-      clientConfiguration(of: hook, field: "webhookClientConfig")
+      validateClientConfiguration(of: hook, field: "webhookClientConfig")
     } else {
       required("webhookClientConfig", "required when strategy is set to Webhook")
     }
     var seen: Set<String> = []
-    eachString("conversionReviewVersions", of: webhook) { validator, version in
+    forEachString("conversionReviewVersions", of: webhook) { validator, version in
       let isNew = seen.insert(version).inserted
       validator.invalid(
         nil, version, isNew ? NameSyntax.validateServiceName(version) : ["duplicate version"])
@@ -120,7 +120,7 @@ extension Validator {
   }
 
   /// Objects may still be stored in each of these versions, so the definition has to keep them all.
-  private mutating func storedVersions(of object: JSONObject, _ versions: [JSONObject]) {
+  private mutating func validateStoredVersions(of object: JSONObject, _ versions: [JSONObject]) {
     let status = object["status"]?.object ?? JSONObject()
     let stored = (status["storedVersions"]?.array ?? []).compactMap(\.string)
     let field = "status.storedVersions"
@@ -145,32 +145,30 @@ extension Validator {
 
   // MARK: - Updates
 
-  mutating func customResourceUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateCRDUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let isEstablished = AnyKind.Object(old).status.conditions.contains {
       $0.type == "Established" && $0.status == "True"
     }
     let spec = object["spec"]?.object ?? JSONObject()
     let before = old["spec"]?.object ?? JSONObject()
     within("spec") { validator in
-      validator.immutable("group", of: spec, replacing: before)
-      if isEstablished { validator.immutable("scope", of: spec, replacing: before) }
+      validator.validateImmutable("group", of: spec, replacing: before)
+      if isEstablished { validator.validateImmutable("scope", of: spec, replacing: before) }
       validator.within("names") { validator in
         let names = spec["names"]?.object ?? JSONObject()
         let namesBefore = before["names"]?.object ?? JSONObject()
-        if isEstablished {
-          validator.immutable("kind", of: names, replacing: namesBefore)
-        }
-        validator.immutable("plural", of: names, replacing: namesBefore)
+        if isEstablished { validator.validateImmutable("kind", of: names, replacing: namesBefore) }
+        validator.validateImmutable("plural", of: names, replacing: namesBefore)
       }
     }
-    conversionCABundle(of: spec, replacing: before)
-    apiApproval(of: object, replacing: old)
+    validateConversionCABundle(of: spec, replacing: before)
+    validateAPIApproval(of: object, replacing: old)
   }
 
   /// Rejects replacing a valid CA bundle with a placeholder. Manifests often contain one, which an
   /// injector replaces. Applying such a manifest again would make the kind unreadable, so
   /// Kubernetes rejects it since 1.31.
-  private mutating func conversionCABundle(of spec: JSONObject, replacing old: JSONObject) {
+  private mutating func validateConversionCABundle(of spec: JSONObject, replacing old: JSONObject) {
     func bundle(_ spec: JSONObject) -> String {
       spec["conversion"]?["webhook"]?["clientConfig"]?["caBundle"]?.string ?? ""
     }

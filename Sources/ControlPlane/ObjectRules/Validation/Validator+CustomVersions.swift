@@ -9,7 +9,7 @@ extension Validator {
   private static let selectableFieldsMax = 8
   private static let deprecationWarningBytesMax = 256
 
-  mutating func definitionVersions(_ versions: [JSONObject]) {
+  mutating func validateDefinitionVersions(_ versions: [JSONObject]) {
     for (index, version) in versions.enumerated() where Self.schema(of: version) == nil {
       required("versions[\(index)].schema.openAPIV3Schema", "schemas are required")
     }
@@ -18,13 +18,13 @@ extension Validator {
     for (index, version) in versions.enumerated() {
       within("versions[\(index)]") { validator in
         validator.invalid("name", names[index], NameSyntax.validateServiceName(names[index]))
-        validator.deprecation(of: version)
+        validator.validateDeprecation(of: version)
         if !shared.contains("schema") {
-          validator.schema(
+          validator.validateSchema(
             of: version, at: "versions[\(index)].schema",
             hasStatus: version["subresources"]?["status"] != nil)
         }
-        validator.servingParts(of: version) { !shared.contains($0) }
+        validator.validateServingParts(of: version) { !shared.contains($0) }
       }
     }
     let written =
@@ -42,14 +42,14 @@ extension Validator {
     }
   }
 
-  mutating func sharedParts(of versions: [JSONObject]) {
+  mutating func validateSharedParts(of versions: [JSONObject]) {
     guard let first = versions.first else { return }
     let shared = Self.sharedFields(of: versions)
     if shared.contains("schema") {
       let hasStatus = versions.contains { $0["subresources"]?["status"] != nil }
-      schema(of: first, at: "validation", hasStatus: hasStatus)
+      validateSchema(of: first, at: "validation", hasStatus: hasStatus)
     }
-    servingParts(of: first, where: shared.contains)
+    validateServingParts(of: first, where: shared.contains)
   }
 
   private static func sharedFields(of versions: [JSONObject]) -> [String] {
@@ -65,7 +65,9 @@ extension Validator {
   }
 
   /// `fieldPath` is the path of the version's `schema` below `spec`.
-  private mutating func schema(of version: JSONObject, at fieldPath: String, hasStatus: Bool) {
+  private mutating func validateSchema(
+    of version: JSONObject, at fieldPath: String, hasStatus: Bool
+  ) {
     guard let schema = Self.schema(of: version) else { return }
     let stored = (old?["spec"]?["versions"]?.array ?? []).compactMap {
       $0.object.flatMap(Self.schema)
@@ -76,7 +78,7 @@ extension Validator {
       ))
   }
 
-  private mutating func deprecation(of version: JSONObject) {
+  private mutating func validateDeprecation(of version: JSONObject) {
     let field = "deprecationWarning"
     guard let warning = version[field]?.string else { return }
     guard version["deprecated"] == true else {
@@ -95,19 +97,21 @@ extension Validator {
     }
   }
 
-  private mutating func servingParts(of version: JSONObject, where isIncluded: (String) -> Bool) {
+  private mutating func validateServingParts(
+    of version: JSONObject, where isIncluded: (String) -> Bool
+  ) {
     if isIncluded("subresources"), let scale = version["subresources"]?["scale"]?.object {
-      within("subresources.scale") { $0.scalePaths(scale) }
+      within("subresources.scale") { $0.validateScalePaths(scale) }
     }
     if isIncluded("additionalPrinterColumns") {
-      each("additionalPrinterColumns", of: version) { validator, column, _ in
-        validator.printerColumn(column)
+      forEach("additionalPrinterColumns", of: version) { validator, column, _ in
+        validator.validatePrinterColumn(column)
       }
     }
-    if isIncluded("selectableFields") { selectableFields(of: version) }
+    if isIncluded("selectableFields") { validateSelectableFields(of: version) }
   }
 
-  private mutating func scalePaths(_ scale: JSONObject) {
+  private mutating func validateScalePaths(_ scale: JSONObject) {
     for (field, roots) in [
       ("specReplicasPath", [".spec"]), ("statusReplicasPath", [".status"]),
       ("labelSelectorPath", [".spec", ".status"]),
@@ -124,7 +128,7 @@ extension Validator {
     }
   }
 
-  private mutating func printerColumn(_ column: JSONObject) {
+  private mutating func validatePrinterColumn(_ column: JSONObject) {
     func choicesMessage(_ choices: [String]) -> String {
       "must be one of \(choices.joined(separator: ","))"
     }
@@ -146,10 +150,10 @@ extension Validator {
     }
   }
 
-  private mutating func selectableFields(of version: JSONObject) {
+  private mutating func validateSelectableFields(of version: JSONObject) {
     let schema = Self.schema(of: version) ?? JSONObject()
     var seen: Set<String> = []
-    each("selectableFields", of: version) { validator, field, _ in
+    forEach("selectableFields", of: version) { validator, field, _ in
       let path = field["jsonPath"]?.string ?? ""
       guard !path.isEmpty else { return validator.required("jsonPath") }
       switch SchemaPath.resolve(path, in: schema, allowsBrackets: false) {

@@ -28,13 +28,13 @@ struct PodVolumeNames {
 
 /// Validates core/v1 VolumeDevice (ValidateVolumeDevices).
 extension Validator {
-  mutating func devices(of container: CoreV1.Container, volumes: PodVolumeNames) {
+  mutating func validateDevices(of container: CoreV1.Container, volumes: PodVolumeNames) {
     guard !container.volumeDevices.isEmpty else { return }
     var names: Set<String> = []
     var paths: Set<String> = []
     let mounts = Set(container.volumeMounts.map(\.name))
     let mountPaths = Set(container.volumeMounts.map(\.mountPath))
-    each("volumeDevices", container.volumeDevices) { validator, device in
+    forEach("volumeDevices", container.volumeDevices) { validator, device in
       let name = device.name
       let path = device.devicePath
       if name.isEmpty { validator.required("name") }

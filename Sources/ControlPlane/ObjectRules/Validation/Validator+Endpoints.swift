@@ -3,37 +3,39 @@ import Objects
 
 /// Validates core/v1 Endpoints and discovery/v1 EndpointSlice.
 extension Validator {
-  mutating func endpoints(_ object: JSONObject) {
-    each("subsets", CoreV1.Endpoints(object).subsets) { validator, subset in
+  mutating func validateEndpoints(_ object: JSONObject) {
+    forEach("subsets", CoreV1.Endpoints(object).subsets) { validator, subset in
       if subset.addresses.isEmpty, subset.notReadyAddresses.isEmpty {
         validator.required(nil, "must specify `addresses` or `notReadyAddresses`")
       }
-      validator.each("addresses", subset.addresses) { $0.endpointAddress($1) }
-      validator.each("notReadyAddresses", subset.notReadyAddresses) { $0.endpointAddress($1) }
+      validator.forEach("addresses", subset.addresses) { $0.validateEndpointAddress($1) }
+      validator.forEach("notReadyAddresses", subset.notReadyAddresses) {
+        $0.validateEndpointAddress($1)
+      }
       let requiresNames = subset.ports.count > 1
-      validator.each("ports", subset.ports) { validator, port in
+      validator.forEach("ports", subset.ports) { validator, port in
         if port.name.isEmpty {
           if requiresNames { validator.required("name") }
         } else {
           validator.invalid("name", port.name, NameSyntax.validatePlainLabel(port.name))
         }
-        validator.portNumber("port", port.port)
-        validator.requiredOneOf(Self.protocols, "protocol", port.protocol)
-        validator.qualifiedName("appProtocol", port.appProtocol)
+        validator.validatePortNumber("port", port.port)
+        validator.requireOneOf(Self.protocols, "protocol", port.protocol)
+        validator.validateQualifiedName("appProtocol", port.appProtocol)
       }
     }
   }
 
-  private mutating func endpointAddress(_ address: CoreV1.EndpointAddress) {
-    if !AddressSyntax.isAddress(address.ip) { invalidAddress(address.ip, "ip") }
+  private mutating func validateEndpointAddress(_ address: CoreV1.EndpointAddress) {
+    if !AddressSyntax.isAddress(address.ip) { reportInvalidAddress(address.ip, "ip") }
     if !address.hostname.isEmpty {
       invalid("hostname", address.hostname, NameSyntax.validatePlainLabel(address.hostname))
     }
-    subdomain("nodeName", address.nodeName)
-    nonSpecialAddress(address.ip, "ip", isOnNode: address.nodeName != nil)
+    validateSubdomain("nodeName", address.nodeName)
+    validateNonSpecialAddress(address.ip, "ip", isOnNode: address.nodeName != nil)
   }
 
-  mutating func subdomain(_ field: String, _ name: String?) {
+  mutating func validateSubdomain(_ field: String, _ name: String?) {
     guard let name else { return }
     invalid(field, name, NameSyntax.validateSubdomain(name))
   }
@@ -44,37 +46,39 @@ extension Validator {
   private static let slicePortsMax = 20_000
   private static let addressesMax = 100
 
-  mutating func endpointSlice(_ object: JSONObject) {
+  mutating func validateEndpointSlice(_ object: JSONObject) {
     let slice = DiscoveryV1.EndpointSlice(object)
     let (type, endpoints) = (slice.addressType, slice.endpoints)
-    requiredOneOf(["FQDN", "IPv4", "IPv6"], "addressType", type)
-    guard atMost(Self.endpointsMax, "endpoints", endpoints.count) else { return }
-    each("endpoints", endpoints) { validator, endpoint in
-      validator.sliceAddresses(endpoint.addresses, type, isOnNode: endpoint.nodeName != nil)
-      validator.subdomain("nodeName", endpoint.nodeName)
+    requireOneOf(["FQDN", "IPv4", "IPv6"], "addressType", type)
+    guard validateCount(Self.endpointsMax, "endpoints", endpoints.count) else { return }
+    forEach("endpoints", endpoints) { validator, endpoint in
+      validator.validateSliceAddresses(endpoint.addresses, type, isOnNode: endpoint.nodeName != nil)
+      validator.validateSubdomain("nodeName", endpoint.nodeName)
       if let host = endpoint.hostname {
         validator.invalid("hostname", host, NameSyntax.validatePlainLabel(host))
       }
-      validator.ifObject("hints", endpoint.hints) { $0.hints($1) }
+      validator.ifObject("hints", endpoint.hints) { $0.validateHints($1) }
     }
-    slicePorts(slice.ports)
+    validateSlicePorts(slice.ports)
   }
 
-  private mutating func hints(_ hints: DiscoveryV1.EndpointHints) {
+  private mutating func validateHints(_ hints: DiscoveryV1.EndpointHints) {
     for (field, list, syntax) in [
       ("forZones", hints.forZones.map(\.name), NameSyntax.validateLabelValue),
       ("forNodes", hints.forNodes.map(\.name), NameSyntax.validateSubdomain),
     ] {
-      atMost(8, field, list.count)
+      validateCount(8, field, list.count)
       var names: Set<String> = []
-      each(field, list) { validator, name in
+      forEach(field, list) { validator, name in
         validator.invalid("name", name, syntax(name))
         if !names.insert(name).inserted { validator.duplicate("name", name) }
       }
     }
   }
 
-  private mutating func sliceAddresses(_ addresses: [String], _ type: String, isOnNode: Bool) {
+  private mutating func validateSliceAddresses(
+    _ addresses: [String], _ type: String, isOnNode: Bool
+  ) {
     within("addresses") { validator in
       if addresses.isEmpty {
         validator.required(nil, "must contain at least 1 address")
@@ -91,7 +95,7 @@ extension Validator {
           if isIPv4 != (type == "IPv4") {
             validator.invalid(nil, text, "must be an \(type) address")
           }
-          if isIPv4 != nil { validator.nonSpecialAddress(text, isOnNode: isOnNode) }
+          if isIPv4 != nil { validator.validateNonSpecialAddress(text, isOnNode: isOnNode) }
         case "FQDN":
           validator.invalid(nil, text, NameSyntax.validateSubdomain(text))
         default: break
@@ -100,17 +104,17 @@ extension Validator {
     }
   }
 
-  private mutating func slicePorts(_ ports: [DiscoveryV1.EndpointPort]) {
-    guard atMost(Self.slicePortsMax, "ports", ports.count) else { return }
+  private mutating func validateSlicePorts(_ ports: [DiscoveryV1.EndpointPort]) {
+    guard validateCount(Self.slicePortsMax, "ports", ports.count) else { return }
     var names: Set<String> = []
-    each("ports", ports) { validator, port in
+    forEach("ports", ports) { validator, port in
       let name = port.name ?? ""
       if !name.isEmpty {
         validator.invalid("name", name, NameSyntax.validatePlainLabel(name))
       }
       if !names.insert(name).inserted { validator.duplicate("name", name) }
-      validator.requiredOneOf(Self.protocols, "protocol", port.protocol)
-      validator.qualifiedName("appProtocol", port.appProtocol)
+      validator.requireOneOf(Self.protocols, "protocol", port.protocol)
+      validator.validateQualifiedName("appProtocol", port.appProtocol)
     }
   }
 }

@@ -12,14 +12,14 @@ extension Validator {
   private static let rulesMax = 20
   private static let exitCodesMax = 255
 
-  mutating func managedBy(of spec: BatchV1.JobSpec) {
+  mutating func validateManagedBy(of spec: BatchV1.JobSpec) {
     guard let name = spec.managedBy else { return }
     invalid("managedBy", name, NameSyntax.validateDomainPath(name))
     if name.utf8.count > 63 { report(.tooLong, "managedBy", "may not be more than 63 bytes") }
   }
 
-  mutating func completionMode(of spec: BatchV1.JobSpec) {
-    oneOf(["NonIndexed", "Indexed"], "completionMode", spec.completionMode)
+  mutating func validateCompletionMode(of spec: BatchV1.JobSpec) {
+    validateOneOf(["NonIndexed", "Indexed"], "completionMode", spec.completionMode)
     guard spec.completionMode == "Indexed" else {
       for field in ["backoffLimitPerIndex", "maxFailedIndexes"] {
         if let number = spec.json[field]?.int64 {
@@ -58,11 +58,11 @@ extension Validator {
     }
   }
 
-  mutating func jobPolicies(of spec: BatchV1.JobSpec) {
-    ifObject("podFailurePolicy", spec.podFailurePolicy) { $0.failurePolicy($1, spec) }
+  mutating func validateJobPolicies(of spec: BatchV1.JobSpec) {
+    ifObject("podFailurePolicy", spec.podFailurePolicy) { $0.validateFailurePolicy($1, spec) }
     if let policy = spec.successPolicy {
       if spec.completionMode == "Indexed" {
-        within("successPolicy") { $0.successPolicy(policy, spec) }
+        within("successPolicy") { $0.validateSuccessPolicy(policy, spec) }
       } else {
         report(
           .invalid, "successPolicy",
@@ -71,39 +71,41 @@ extension Validator {
       }
     }
     let hasFailurePolicy = spec.podFailurePolicy != nil
-    oneOf(
+    validateOneOf(
       hasFailurePolicy ? ["Failed"] : ["Failed", "TerminatingOrFailed"], "podReplacementPolicy",
       spec.podReplacementPolicy)
   }
 
   // MARK: - Failure
 
-  private mutating func failurePolicy(_ policy: BatchV1.PodFailurePolicy, _ spec: BatchV1.JobSpec) {
-    atMost(Self.rulesMax, "rules", policy.rules.count)
+  private mutating func validateFailurePolicy(
+    _ policy: BatchV1.PodFailurePolicy, _ spec: BatchV1.JobSpec
+  ) {
+    validateCount(Self.rulesMax, "rules", policy.rules.count)
     let template = spec.template.spec
     // A container without a name cannot be referenced.
     let names = Set(
       (template.containers + template.initContainers).compactMap { $0.json["name"]?.string })
-    each("rules", policy.rules) { validator, rule in
-      validator.failureRule(rule, spec, containers: names)
+    forEach("rules", policy.rules) { validator, rule in
+      validator.validateFailureRule(rule, spec, containers: names)
     }
   }
 
-  private mutating func failureRule(
+  private mutating func validateFailureRule(
     _ rule: BatchV1.PodFailurePolicyRule, _ spec: BatchV1.JobSpec, containers: Set<String>
   ) {
-    requiredEnum(["Count", "FailIndex", "FailJob", "Ignore"], "action", rule.action)
+    requireEnum(["Count", "FailIndex", "FailJob", "Ignore"], "action", rule.action)
     if rule.action == "FailIndex", spec.backoffLimitPerIndex == nil {
       invalid("action", "FailIndex", "requires the backoffLimitPerIndex to be set")
     }
     let codes = rule.onExitCodes
     let conditions = rule.onPodConditions
-    ifObject("onExitCodes", codes) { $0.exitCodes($1, containers: containers) }
-    atMost(Self.rulesMax, "onPodConditions", conditions.count)
-    each("onPodConditions", conditions) { validator, pattern in
+    ifObject("onExitCodes", codes) { $0.validateExitCodes($1, containers: containers) }
+    validateCount(Self.rulesMax, "onPodConditions", conditions.count)
+    forEach("onPodConditions", conditions) { validator, pattern in
       let type = pattern.type
       validator.invalid("type", type, NameSyntax.validateQualifiedName(type))
-      validator.requiredEnum(["False", "True", "Unknown"], "status", pattern.status)
+      validator.requireEnum(["False", "True", "Unknown"], "status", pattern.status)
     }
     if codes != nil, !conditions.isEmpty {
       report(
@@ -116,10 +118,10 @@ extension Validator {
     }
   }
 
-  private mutating func exitCodes(
+  private mutating func validateExitCodes(
     _ codes: BatchV1.PodFailurePolicyOnExitCodesRequirement, containers: Set<String>
   ) {
-    requiredEnum(["In", "NotIn"], "operator", codes.operator)
+    requireEnum(["In", "NotIn"], "operator", codes.operator)
     if let name = codes.containerName, !containers.contains(name) {
       invalid(
         "containerName", name,
@@ -130,7 +132,7 @@ extension Validator {
     if values.isEmpty {
       report(.invalid, "values", value: list, "at least one value is required")
     }
-    atMost(Self.exitCodesMax, "values", values.count)
+    validateCount(Self.exitCodesMax, "values", values.count)
     var seen: Set<Int64> = []
     for (position, value) in values.enumerated() {
       if value == 0, codes.operator == "In" {
@@ -144,27 +146,30 @@ extension Validator {
   }
 
   /// Requires a string field with one of these values.
-  private mutating func requiredEnum(_ values: [String], _ field: String, _ text: String) {
-    guard text.isEmpty else { return oneOf(values, field, text) }
+  private mutating func requireEnum(_ values: [String], _ field: String, _ text: String) {
+    guard text.isEmpty else { return validateOneOf(values, field, text) }
     required(
       field, "valid values: [\(values.map(GoText.quoted).joined(separator: " "))]")
   }
 
   // MARK: - Success
 
-  private mutating func successPolicy(_ policy: BatchV1.SuccessPolicy, _ spec: BatchV1.JobSpec) {
+  private mutating func validateSuccessPolicy(
+    _ policy: BatchV1.SuccessPolicy, _ spec: BatchV1.JobSpec
+  ) {
     let rules = policy.rules
     if rules.isEmpty {
       required(
         "rules", "at least one rules must be specified when the successPolicy is specified")
     }
-    atMost(Self.rulesMax, "rules", policy.rules.count)
+    validateCount(Self.rulesMax, "rules", policy.rules.count)
     // A missing `completions` has already been reported.
     guard let completions = spec.completions else { return }
-    each("rules", policy.rules) { $0.successRule($1, completions) }
+    forEach("rules", policy.rules) { $0.validateSuccessRule($1, completions) }
   }
 
-  private mutating func successRule(_ rule: BatchV1.SuccessPolicyRule, _ completions: Int64) {
+  private mutating func validateSuccessRule(_ rule: BatchV1.SuccessPolicyRule, _ completions: Int64)
+  {
     let indexes = rule.succeededIndexes
     let count = rule.succeededCount
     if indexes == nil, count == nil {
@@ -179,7 +184,7 @@ extension Validator {
       }
     }
     guard let count else { return }
-    nonnegative("succeededCount", count)
+    validateNonnegative("succeededCount", count)
     if count > completions {
       invalid(
         "succeededCount", count,
@@ -196,7 +201,7 @@ extension Validator {
   // MARK: - Updates
 
   /// A Job's policies are immutable.
-  mutating func jobPoliciesUpdate(_ spec: BatchV1.JobSpec, replacing old: BatchV1.JobSpec) {
+  mutating func validateJobPoliciesUpdate(_ spec: BatchV1.JobSpec, replacing old: BatchV1.JobSpec) {
     let types = [
       ("podFailurePolicy", "batch.PodFailurePolicy"), ("backoffLimitPerIndex", ""),
       ("managedBy", ""), ("successPolicy", "batch.SuccessPolicy"),

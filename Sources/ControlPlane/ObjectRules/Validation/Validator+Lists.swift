@@ -5,19 +5,19 @@ import Objects
 extension Validator {
   /// Returns whether the list is short enough.
   @discardableResult
-  mutating func atMost(_ limit: Int, _ field: String, _ count: Int) -> Bool {
+  mutating func validateCount(_ limit: Int, _ field: String, _ count: Int) -> Bool {
     if count <= limit { return true }
     report(.tooMany, field, value: String(count), "must have at most \(limit) items")
     return false
   }
 
   /// Checks a list whose elements have unique DNS labels as names.
-  mutating func namedList<View: ObjectView>(
+  mutating func validateNamedList<View: ObjectView>(
     _ field: String, _ elements: [View], atMost limit: Int, _ body: (inout Validator, View) -> Void
   ) {
-    guard atMost(limit, field, elements.count) else { return }
+    guard validateCount(limit, field, elements.count) else { return }
     var names: Set<String> = []
-    each(field, elements) { validator, element in
+    forEach(field, elements) { validator, element in
       let name = element.json["name"]?.string ?? ""
       validator.invalid("name", name, NameSyntax.validateLabel(name))
       body(&validator, element)
@@ -26,31 +26,31 @@ extension Validator {
   }
 
   /// Requires a name that `syntax` accepts.
-  mutating func requiredName(_ field: String, _ name: String, _ syntax: (String) -> [String]) {
+  mutating func requireName(_ field: String, _ name: String, _ syntax: (String) -> [String]) {
     if name.isEmpty { required(field) } else { invalid(field, name, syntax(name)) }
   }
 
-  mutating func requiredTexts(_ fields: [String], of parent: JSONObject) {
+  mutating func requireStrings(_ fields: [String], of parent: JSONObject) {
     for field in fields where (parent[field]?.string ?? "").isEmpty { required(field) }
   }
 
-  mutating func requiredLists(_ fields: [String], of parent: JSONObject) {
+  mutating func requireLists(_ fields: [String], of parent: JSONObject) {
     for field in fields where (parent[field]?.array ?? []).isEmpty { required(field) }
   }
 
-  mutating func inRange(_ range: ClosedRange<Int64>, _ field: String, of parent: JSONObject) {
+  mutating func validateRange(_ range: ClosedRange<Int64>, _ field: String, of parent: JSONObject) {
     guard let number = parent[field]?.int64, !range.contains(number) else { return }
     invalid(field, number, "must be between \(range.lowerBound) and \(range.upperBound), inclusive")
   }
 
   /// Checks a reference to an object by API group, kind and name.
-  mutating func typedReference(_ reference: JSONObject) {
-    subdomain("apiGroup", reference["apiGroup"]?.string)
-    requiredTexts(["kind", "name"], of: reference)
+  mutating func validateTypedReference(_ reference: JSONObject) {
+    validateSubdomain("apiGroup", reference["apiGroup"]?.string)
+    requireStrings(["kind", "name"], of: reference)
   }
 
   /// Returns the one field that is set. Reports an error unless exactly one is set.
-  mutating func exactlyOne(of fields: [String], in parent: JSONObject) -> String? {
+  mutating func requireExactlyOne(of fields: [String], in parent: JSONObject) -> String? {
     let set = fields.filter { parent[$0]?.isNull == false }
     guard set.count != 1 else { return set[0] }
     let detail = "must have exactly one of " + fields.map { "`\($0)`" }.joined(separator: ", ")
@@ -62,7 +62,9 @@ extension Validator {
     return nil
   }
 
-  mutating func immutableValue(_ field: String, of object: JSONObject, replacing old: JSONObject) {
+  mutating func validateImmutableValue(
+    _ field: String, of object: JSONObject, replacing old: JSONObject
+  ) {
     guard object[field] != old[field] else { return }
     report(.invalid, field, value: object[field]?.text() ?? "null", "field is immutable")
   }

@@ -4,20 +4,20 @@ import Objects
 
 /// Validates ObjectMeta (apimachinery api/validation).
 extension Validator {
-  mutating func metadata(of object: JSONObject, kind: Kind, _ rules: KindRules) {
+  mutating func validateMetadata(of object: JSONObject, kind: Kind, _ rules: KindRules) {
     let meta = AnyKind.Object(object).metadata
     within("metadata") { validator in
-      validator.names(meta, kind, rules)
-      validator.nonnegative("generation", meta.generation)
-      validator.labels("labels", meta.labels)
-      validator.annotations(meta.annotations)
-      validator.owners(of: meta)
-      validator.finalizers(
+      validator.validateNames(meta, kind, rules)
+      validator.validateNonnegative("generation", meta.generation)
+      validator.validateLabels("labels", meta.labels)
+      validator.validateAnnotations(meta.annotations)
+      validator.validateOwners(of: meta)
+      validator.validateFinalizers(
         meta.finalizers, needDomains: !kind.isCustom && kind != .customResourceDefinition)
     }
   }
 
-  private mutating func names(_ meta: MetaV1.ObjectMeta, _ kind: Kind, _ rules: KindRules) {
+  private mutating func validateNames(_ meta: MetaV1.ObjectMeta, _ kind: Kind, _ rules: KindRules) {
     if meta.name.isEmpty {
       required("name", "name or generateName is required")
     } else {
@@ -33,7 +33,7 @@ extension Validator {
   }
 
   /// Validates a map of labels. Errors have the path of the map, not of the entry.
-  mutating func labels(_ field: String, _ labels: StringMap) {
+  mutating func validateLabels(_ field: String, _ labels: StringMap) {
     for member in labels.json.members {
       invalid(field, member.name, NameSyntax.validateQualifiedName(member.name))
       guard let value = member.value.string else { continue }
@@ -43,7 +43,7 @@ extension Validator {
 
   private static let annotationBytesMax = 256 << 10
 
-  mutating func annotations(_ annotations: StringMap) {
+  mutating func validateAnnotations(_ annotations: StringMap) {
     var bytes = 0
     for member in annotations.json.members {
       invalid(
@@ -56,7 +56,7 @@ extension Validator {
   }
 
   /// Validates the owner references. Errors have the path of the list, not of the element.
-  private mutating func owners(of meta: MetaV1.ObjectMeta) {
+  private mutating func validateOwners(of meta: MetaV1.ObjectMeta) {
     let owners = meta.ownerReferences
     within("ownerReferences") { validator in
       for owner in owners {
@@ -89,7 +89,7 @@ extension Validator {
 
   /// `needDomains` is false for custom objects, which only get a warning, and for CRDs, whose own
   /// finalizer has no domain.
-  private mutating func finalizers(_ finalizers: [String], needDomains: Bool) {
+  private mutating func validateFinalizers(_ finalizers: [String], needDomains: Bool) {
     for (position, finalizer) in finalizers.enumerated() {
       invalid("finalizers", finalizer, NameSyntax.validateQualifiedName(finalizer))
       if needDomains, !finalizer.utf8.contains(UInt8(ascii: "/")),
@@ -109,7 +109,7 @@ extension Validator {
 
   /// Validates a metadata update (ValidateObjectMetaUpdate). System-managed fields have already
   /// been restored to their old values.
-  mutating func metadataUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateMetadataUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let meta = AnyKind.Object(old).metadata
     guard meta.json["deletionTimestamp"]?.string != nil else { return }
     let before = Set(meta.finalizers)

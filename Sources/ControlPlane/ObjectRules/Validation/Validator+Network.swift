@@ -6,7 +6,7 @@ import Objects
 extension Validator {
   static let ingressClassKey = "kubernetes.io/ingress.class"
 
-  mutating func newIngress(_ object: JSONObject) {
+  mutating func validateNewIngress(_ object: JSONObject) {
     let ingress = NetworkingV1.Ingress(object)
     guard let annotation = ingress.metadata.annotations[Self.ingressClassKey],
       let name = ingress.spec.ingressClassName, name != annotation
@@ -16,7 +16,7 @@ extension Validator {
       "must match `ingressClassName` when both are specified")
   }
 
-  mutating func ingress(_ object: JSONObject) {
+  mutating func validateIngress(_ object: JSONObject) {
     let spec = NetworkingV1.Ingress(object).spec
     if spec.rules.isEmpty, spec.defaultBackend == nil {
       report(
@@ -24,15 +24,15 @@ extension Validator {
         "either `defaultBackend` or `rules` must be specified")
     }
     within("spec") { validator in
-      validator.ifObject("defaultBackend", spec.defaultBackend) { $0.backend($1) }
-      validator.each("tls", spec.tls) { validator, tls in
-        validator.each("hosts", tls.hosts) { validator, host in
+      validator.ifObject("defaultBackend", spec.defaultBackend) { $0.validateBackend($1) }
+      validator.forEach("tls", spec.tls) { validator, tls in
+        validator.forEach("hosts", tls.hosts) { validator, host in
           validator.invalid(nil, host, Self.hostErrors(host))
         }
-        if !tls.secretName.isEmpty { validator.subdomain("secretName", tls.secretName) }
+        if !tls.secretName.isEmpty { validator.validateSubdomain("secretName", tls.secretName) }
       }
-      validator.each("rules", spec.rules) { $0.ingressRule($1) }
-      validator.subdomain("ingressClassName", spec.ingressClassName)
+      validator.forEach("rules", spec.rules) { $0.validateIngressRule($1) }
+      validator.validateSubdomain("ingressClassName", spec.ingressClassName)
     }
   }
 
@@ -41,7 +41,7 @@ extension Validator {
       ? NameSyntax.validateWildcard(host) : NameSyntax.validateSubdomain(host)
   }
 
-  private mutating func ingressRule(_ rule: NetworkingV1.IngressRule) {
+  private mutating func validateIngressRule(_ rule: NetworkingV1.IngressRule) {
     if !rule.host.isEmpty {
       if AddressSyntax.isAddress(rule.host) {
         invalid("host", rule.host, "must be a DNS name, not an IP address")
@@ -50,11 +50,11 @@ extension Validator {
     }
     ifObject("http", rule.http) { validator, http in
       if http.paths.isEmpty { validator.required("paths") }
-      validator.each("paths", http.paths) { $0.ingressPath($1) }
+      validator.forEach("paths", http.paths) { $0.validateIngressPath($1) }
     }
   }
 
-  private mutating func ingressPath(_ path: NetworkingV1.HTTPIngressPath) {
+  private mutating func validateIngressPath(_ path: NetworkingV1.HTTPIngressPath) {
     guard let type = path.pathType else {
       return required("pathType", "pathType must be specified")
     }
@@ -74,17 +74,17 @@ extension Validator {
       }
     default: unsupported("pathType", type, ["Exact", "ImplementationSpecific", "Prefix"])
     }
-    within("backend") { $0.backend(path.backend) }
+    within("backend") { $0.validateBackend(path.backend) }
   }
 
-  private mutating func backend(_ backend: NetworkingV1.IngressBackend) {
+  private mutating func validateBackend(_ backend: NetworkingV1.IngressBackend) {
     let service = backend.service
     if let resource = backend.resource {
       if service != nil { invalid(nil, "", "cannot set both resource and service backends") }
-      return within("resource") { $0.typedReference(resource.json) }
+      return within("resource") { $0.validateTypedReference(resource.json) }
     }
     guard let service else { return invalid(nil, "", "resource or service backend is required") }
-    requiredName("service.name", service.name, NameSyntax.validateLabel)
+    requireName("service.name", service.name, NameSyntax.validateLabel)
     let portName = service.port.name
     let number = service.port.number
     switch (portName.isEmpty, number == 0) {
@@ -92,13 +92,13 @@ extension Validator {
     case (true, true): required(nil, "port name or number is required")
     case (false, true):
       invalid("service.port.name", portName, NameSyntax.validatePortName(portName))
-    case (true, false): portNumber("service.port.number", number)
+    case (true, false): validatePortNumber("service.port.number", number)
     }
   }
 
   // MARK: - Ingress classes
 
-  mutating func ingressClass(_ object: JSONObject) {
+  mutating func validateIngressClass(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     within("spec") { validator in
       let controller = spec["controller"]?.string ?? ""
@@ -111,8 +111,8 @@ extension Validator {
           "controller", controller, NameSyntax.validateDomainPath(controller))
       }
       validator.ifObject("parameters", of: spec) { validator, parameters in
-        validator.typedReference(parameters)
-        validator.requiredOneOf(["Cluster", "Namespace"], "scope", of: parameters)
+        validator.validateTypedReference(parameters)
+        validator.requireOneOf(["Cluster", "Namespace"], "scope", of: parameters)
         let namespace = parameters["namespace"]?.string
         if parameters["scope"] == "Namespace", (namespace ?? "").isEmpty {
           validator.required("namespace", "`parameters.scope` is set to 'Namespace'")
@@ -124,9 +124,9 @@ extension Validator {
     }
   }
 
-  mutating func ingressClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateIngressClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
     within("spec") {
-      $0.immutable(
+      $0.validateImmutable(
         "controller", of: object["spec"]?.object ?? JSONObject(),
         replacing: old["spec"]?.object ?? JSONObject())
     }
@@ -134,12 +134,14 @@ extension Validator {
 
   // MARK: - Network policies
 
-  mutating func networkPolicy(_ object: JSONObject) {
+  mutating func validateNetworkPolicy(_ object: JSONObject) {
     let spec = NetworkingV1.NetworkPolicy(object).spec
     within("spec") { validator in
-      validator.within("podSelector") { $0.labelSelector(spec.podSelector) }
-      validator.policyRules("ingress", spec.ingress.map { ($0.ports, $0.from) }, peers: "from")
-      validator.policyRules("egress", spec.egress.map { ($0.ports, $0.to) }, peers: "to")
+      validator.within("podSelector") { $0.validateLabelSelector(spec.podSelector) }
+      validator.validateNetworkPolicyRules(
+        "ingress", spec.ingress.map { ($0.ports, $0.from) }, peers: "from")
+      validator.validateNetworkPolicyRules(
+        "egress", spec.egress.map { ($0.ports, $0.to) }, peers: "to")
       let types = spec.policyTypes
       if types.count > 2 {
         return validator.report(
@@ -147,14 +149,14 @@ extension Validator {
           value: "[]networking.PolicyType{\(types.map(GoText.quoted).joined(separator: ", "))}",
           "may not specify more than two policyTypes")
       }
-      validator.each("policyTypes", spec.policyTypes) { validator, type in
+      validator.forEach("policyTypes", spec.policyTypes) { validator, type in
         let supported = ["Ingress", "Egress"]
         if !supported.contains(type) { validator.unsupported(nil, type, supported) }
       }
     }
   }
 
-  private mutating func policyRules(
+  private mutating func validateNetworkPolicyRules(
     _ list: String,
     _ rules: [(ports: [NetworkingV1.NetworkPolicyPort], peers: [NetworkingV1.NetworkPolicyPeer])],
     peers field: String
@@ -169,23 +171,23 @@ extension Validator {
         .tooMany, list, value: String(selectors + names.count),
         "must have at most \(setsMax) named ports and peers with selectors in total")
     }
-    each(list, rules) { validator, rule in
-      validator.each("ports", rule.ports) { $0.policyPort($1) }
-      validator.each(field, rule.peers) { $0.policyPeer($1) }
+    forEach(list, rules) { validator, rule in
+      validator.forEach("ports", rule.ports) { $0.validateNetworkPolicyPort($1) }
+      validator.forEach(field, rule.peers) { $0.validateNetworkPolicyPeer($1) }
     }
   }
 
-  private mutating func policyPort(_ port: NetworkingV1.NetworkPolicyPort) {
-    oneOf(["TCP", "UDP", "SCTP"], "protocol", port.protocol)
+  private mutating func validateNetworkPolicyPort(_ port: NetworkingV1.NetworkPolicyPort) {
+    validateOneOf(["TCP", "UDP", "SCTP"], "protocol", port.protocol)
     let end = port.endPort
     switch port.port {
     case .int(let number):
-      portNumber("port", Int64(number))
+      validatePortNumber("port", Int64(number))
       guard let end else { return }
       if end < Int64(number) {
         invalid("endPort", end, "must be greater than or equal to `port`")
       }
-      portNumber("endPort", end)
+      validatePortNumber("endPort", end)
     case .string(let name):
       if let end {
         invalid("endPort", end, "may not be specified when `port` is non-numeric")
@@ -198,10 +200,10 @@ extension Validator {
     }
   }
 
-  private mutating func policyPeer(_ peer: NetworkingV1.NetworkPolicyPeer) {
-    ifObject("podSelector", peer.podSelector) { $0.labelSelector($1) }
-    ifObject("namespaceSelector", peer.namespaceSelector) { $0.labelSelector($1) }
-    ifObject("ipBlock", peer.ipBlock) { $0.addressBlock($1) }
+  private mutating func validateNetworkPolicyPeer(_ peer: NetworkingV1.NetworkPolicyPeer) {
+    ifObject("podSelector", peer.podSelector) { $0.validateLabelSelector($1) }
+    ifObject("namespaceSelector", peer.namespaceSelector) { $0.validateLabelSelector($1) }
+    ifObject("ipBlock", peer.ipBlock) { $0.validateIPBlock($1) }
     let hasSelector = peer.podSelector != nil || peer.namespaceSelector != nil
     if !hasSelector, peer.ipBlock == nil {
       required(nil, "must specify a peer")
@@ -210,12 +212,12 @@ extension Validator {
     }
   }
 
-  private mutating func addressBlock(_ block: NetworkingV1.IPBlock) {
+  private mutating func validateIPBlock(_ block: NetworkingV1.IPBlock) {
     let text = block.cidr
     if text.isEmpty { return required("cidr") }
-    guard let network = NetworkLiteral(text) else { return invalidNetwork(text, "cidr") }
-    each("except", block.except) { validator, text in
-      guard let except = NetworkLiteral(text) else { return validator.invalidNetwork(text) }
+    guard let network = NetworkLiteral(text) else { return reportInvalidNetwork(text, "cidr") }
+    forEach("except", block.except) { validator, text in
+      guard let except = NetworkLiteral(text) else { return validator.reportInvalidNetwork(text) }
       if !network.contains(except.base) || network.length >= except.length {
         validator.invalid(nil, text, "must be a strict subset of `cidr`")
       }

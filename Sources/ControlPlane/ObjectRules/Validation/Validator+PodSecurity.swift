@@ -6,13 +6,15 @@ import Objects
 extension Validator {
   private static let profileTypes = ["Localhost", "RuntimeDefault", "Unconfined"]
 
-  mutating func profiles(_ seccomp: CoreV1.SeccompProfile?, _ appArmor: CoreV1.AppArmorProfile?) {
+  mutating func validateProfiles(
+    _ seccomp: CoreV1.SeccompProfile?, _ appArmor: CoreV1.AppArmorProfile?
+  ) {
     ifObject("seccompProfile", seccomp) { validator, profile in
-      validator.profileType(profile.type, "seccompProfile")
+      validator.validateProfileType(profile.type, "seccompProfile")
       let path = profile.localhostProfile
       if profile.type == "Localhost" {
         if let path {
-          validator.descendingPath("localhostProfile", path)
+          validator.validateDescendingPath("localhostProfile", path)
         } else {
           validator.required("localhostProfile", "must be set when seccomp type is Localhost")
         }
@@ -22,7 +24,7 @@ extension Validator {
       }
     }
     ifObject("appArmorProfile", appArmor) { validator, profile in
-      validator.profileType(profile.type, "appArmorProfile")
+      validator.validateProfileType(profile.type, "appArmorProfile")
       let name = profile.localhostProfile
       switch profile.type {
       case "Localhost":
@@ -42,21 +44,22 @@ extension Validator {
     }
   }
 
-  private mutating func profileType(_ type: String, _ field: String) {
+  private mutating func validateProfileType(_ type: String, _ field: String) {
     if type.isEmpty {
       required("type", "type is required when \(field) is set")
     } else {
-      oneOf(Self.profileTypes, "type", type)
+      validateOneOf(Self.profileTypes, "type", type)
     }
   }
 
   /// Validates the security context fields that only pods have.
-  mutating func podOnlySecurity(_ context: CoreV1.PodSecurityContext) {
-    oneOf(["Always", "OnRootMismatch"], "fsGroupChangePolicy", context.fsGroupChangePolicy)
-    oneOf(["Merge", "Strict"], "supplementalGroupsPolicy", context.supplementalGroupsPolicy)
-    oneOf(["Recursive"], "seLinuxChangePolicy", context.seLinuxChangePolicy)
+  mutating func validatePodOnlySecurity(_ context: CoreV1.PodSecurityContext) {
+    validateOneOf(["Always", "OnRootMismatch"], "fsGroupChangePolicy", context.fsGroupChangePolicy)
+    validateOneOf(
+      ["Merge", "Strict"], "supplementalGroupsPolicy", context.supplementalGroupsPolicy)
+    validateOneOf(["Recursive"], "seLinuxChangePolicy", context.seLinuxChangePolicy)
     var names: Set<String> = []
-    each("sysctls", context.sysctls) { validator, sysctl in
+    forEach("sysctls", context.sysctls) { validator, sysctl in
       let name = sysctl.name
       if name.isEmpty {
         validator.required("name")
@@ -71,7 +74,7 @@ extension Validator {
     }
   }
 
-  mutating func hostNamespaces(of spec: CoreV1.PodSpec) {
+  mutating func validateHostNamespaces(of spec: CoreV1.PodSpec) {
     guard spec.shareProcessNamespace == true, spec.hostPID else { return }
     // Kubernetes' internal type has this field in the security context.
     report(
@@ -80,11 +83,11 @@ extension Validator {
   }
 
   /// Checks the settings that need a user namespace, and those that exclude one.
-  mutating func hostUsers(of spec: CoreV1.PodSpec) {
+  mutating func validateHostUsers(of spec: CoreV1.PodSpec) {
     guard spec.hostUsers == false else {
       let ephemeral = spec.ephemeralContainers.map { CoreV1.Container($0.json) }
       for (list, containers) in spec.containerLists + [("ephemeralContainers", ephemeral)] {
-        each(list, containers) { validator, container in
+        forEach(list, containers) { validator, container in
           guard container.securityContext?.procMount == "Unmasked" else { return }
           validator.invalid("securityContext.procMount", "Unmasked", "needs `hostUsers: false`")
         }
@@ -109,7 +112,7 @@ extension Validator {
   ]
 
   /// Rejects Linux-only settings in a Windows pod (validateWindows).
-  private mutating func windows(_ spec: CoreV1.PodSpec) {
+  private mutating func validateWindowsPod(_ spec: CoreV1.PodSpec) {
     // For these two fields, Kubernetes distinguishes false from unset.
     for field in ["hostUsers", "shareProcessNamespace"] where spec.json[field]?.bool != nil {
       forbidden(field, Self.notForWindows)
@@ -121,7 +124,7 @@ extension Validator {
       forbidden("securityContext.\(field)", Self.notForWindows)
     }
     for (list, containers) in spec.containerLists.reversed() {
-      each(list, containers) { validator, container in
+      forEach(list, containers) { validator, container in
         let context = container.securityContext?.json
         for field in Self.linuxContainerSecurity where context?[field]?.isNull == false {
           validator.forbidden("securityContext.\(field)", Self.notForWindows)
@@ -130,7 +133,7 @@ extension Validator {
     }
   }
 
-  mutating func operatingSystem(of spec: CoreV1.PodSpec) {
+  mutating func validateOperatingSystem(of spec: CoreV1.PodSpec) {
     guard let system = spec.os else { return }
     let name = system.name
     let supported = ["linux", "windows"]
@@ -139,18 +142,18 @@ extension Validator {
     } else if !supported.contains(name) {
       unsupported("os", name, supported)
     } else if name == "windows" {
-      windows(spec)
+      validateWindowsPod(spec)
     }
   }
 
   /// Validates `resizePolicy`. Kubernetes reports the path of the list, not of the element.
-  mutating func resizePolicy(of container: CoreV1.Container) {
+  mutating func validateResizePolicy(of container: CoreV1.Container) {
     var names: Set<String> = []
     for (position, policy) in container.resizePolicy.enumerated() {
       let name = policy.resourceName
       if !names.insert(name).inserted { duplicate("resizePolicy[\(position)]", name) }
-      requiredOneOf(["cpu", "memory"], "resizePolicy", name)
-      requiredOneOf(["NotRequired", "RestartContainer"], "resizePolicy", policy.restartPolicy)
+      requireOneOf(["cpu", "memory"], "resizePolicy", name)
+      requireOneOf(["NotRequired", "RestartContainer"], "resizePolicy", policy.restartPolicy)
     }
   }
 }

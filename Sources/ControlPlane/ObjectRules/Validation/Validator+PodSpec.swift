@@ -8,45 +8,45 @@ extension Validator {
   private static let dnsPolicies = ["ClusterFirstWithHostNet", "ClusterFirst", "Default", "None"]
 
   /// `isTemplate` is true for the spec of a pod template.
-  mutating func podSpec(_ spec: CoreV1.PodSpec, isTemplate: Bool) {
-    let volumes = self.volumes(of: spec)
-    containers(of: spec, volumes: volumes)
-    sleepActions(of: spec)
-    requiredOneOf(Self.restartPolicies, "restartPolicy", spec.restartPolicy)
-    requiredOneOf(Self.dnsPolicies, "dnsPolicy", spec.dnsPolicy)
-    labels("nodeSelector", spec.nodeSelector)
-    if spec.hostNetwork { hostPortsMatch(of: spec, isTemplate: isTemplate) }
-    podSecurityContext(of: spec)
-    hostUsers(of: spec)
-    ifObject("affinity", spec.affinity) { $0.affinity($1) }
-    dnsConfig(of: spec)
-    each("readinessGates", spec.readinessGates) { validator, gate in
-      validator.labelName("conditionType", gate.conditionType)
+  mutating func validatePodSpec(_ spec: CoreV1.PodSpec, isTemplate: Bool) {
+    let volumes = validateVolumes(of: spec)
+    validateContainers(of: spec, volumes: volumes)
+    validateSleepActions(of: spec)
+    requireOneOf(Self.restartPolicies, "restartPolicy", spec.restartPolicy)
+    requireOneOf(Self.dnsPolicies, "dnsPolicy", spec.dnsPolicy)
+    validateLabels("nodeSelector", spec.nodeSelector)
+    if spec.hostNetwork { validateHostNetworkPorts(of: spec, isTemplate: isTemplate) }
+    validatePodSecurityContext(of: spec)
+    validateHostUsers(of: spec)
+    ifObject("affinity", spec.affinity) { $0.validateAffinity($1) }
+    validateDNSConfig(of: spec)
+    forEach("readinessGates", spec.readinessGates) { validator, gate in
+      validator.validateLabelName("conditionType", gate.conditionType)
     }
-    schedulingGates(of: spec)
-    topologySpread(spec)
-    podNames(of: spec)
-    hostnameOverride(of: spec)
-    resourceClaims(of: spec)
+    validateSchedulingGates(of: spec)
+    validateTopologySpread(spec)
+    validatePodNames(of: spec)
+    validateHostnameOverride(of: spec)
+    validateResourceClaims(of: spec)
     if let deadline = spec.activeDeadlineSeconds, !(1...Int64(Int32.max)).contains(deadline) {
       invalid(
         "activeDeadlineSeconds", deadline, "must be between 1 and 2147483647, inclusive")
     }
-    tolerations(spec.tolerations)
-    each("hostAliases", spec.hostAliases) { validator, alias in
-      if !AddressSyntax.isAddress(alias.ip) { validator.invalidAddress(alias.ip, "ip") }
-      validator.each("hostnames", alias.hostnames) {
+    validateTolerations(spec.tolerations)
+    forEach("hostAliases", spec.hostAliases) { validator, alias in
+      if !AddressSyntax.isAddress(alias.ip) { validator.reportInvalidAddress(alias.ip, "ip") }
+      validator.forEach("hostnames", alias.hostnames) {
         $0.invalid(nil, $1, NameSyntax.validateSubdomain($1))
       }
     }
-    oneOf(["Never", "PreemptLowerPriority"], "preemptionPolicy", spec.preemptionPolicy)
-    overhead("overhead", of: spec.json)
-    ifObject("resources", spec.resources) { $0.podResources($1, of: spec) }
-    operatingSystem(of: spec)
+    validateOneOf(["Never", "PreemptLowerPriority"], "preemptionPolicy", spec.preemptionPolicy)
+    validateOverhead("overhead", of: spec.json)
+    ifObject("resources", spec.resources) { $0.validatePodResources($1, of: spec) }
+    validateOperatingSystem(of: spec)
   }
 
   /// Validates the names of referenced nodes, accounts and classes, and the pod's hostname.
-  private mutating func podNames(of spec: CoreV1.PodSpec) {
+  private mutating func validatePodNames(of spec: CoreV1.PodSpec) {
     let subdomains = [
       "serviceAccountName", "nodeName", "priorityClassName", "runtimeClassName",
     ]
@@ -60,7 +60,7 @@ extension Validator {
     }
   }
 
-  private mutating func hostnameOverride(of spec: CoreV1.PodSpec) {
+  private mutating func validateHostnameOverride(of spec: CoreV1.PodSpec) {
     let field = "hostnameOverride"
     guard let name = spec.hostnameOverride else { return }
     for other in ["setHostnameAsFQDN", "hostNetwork"] where spec.json[other] == true {
@@ -70,7 +70,7 @@ extension Validator {
     invalid(field, name, NameSyntax.validateSubdomain(name))
   }
 
-  private mutating func dnsConfig(of spec: CoreV1.PodSpec) {
+  private mutating func validateDNSConfig(of spec: CoreV1.PodSpec) {
     let config = spec.dnsConfig
     if spec.dnsPolicy == "None" {
       if let config {
@@ -91,47 +91,49 @@ extension Validator {
           .invalid, "nameservers", value: GoText.list(servers),
           "must not have more than 3 nameservers")
       }
-      validator.each("nameservers", config.nameservers) { validator, text in
-        if !AddressSyntax.isAddress(text) { validator.invalidAddress(text) }
+      validator.forEach("nameservers", config.nameservers) { validator, text in
+        if !AddressSyntax.isAddress(text) { validator.reportInvalidAddress(text) }
       }
-      validator.each("options", config.options) { validator, option in
+      validator.forEach("options", config.options) { validator, option in
         if option.name.isEmpty { validator.required(nil, "must not be empty") }
       }
     }
   }
 
-  private mutating func schedulingGates(of spec: CoreV1.PodSpec) {
+  private mutating func validateSchedulingGates(of spec: CoreV1.PodSpec) {
     var seen: Set<String> = []
-    each("schedulingGates", spec.schedulingGates) { validator, gate in
+    forEach("schedulingGates", spec.schedulingGates) { validator, gate in
       validator.invalid(nil, gate.name, NameSyntax.validateQualifiedName(gate.name))
       if !seen.insert(gate.name).inserted { validator.duplicate(nil, gate.name) }
     }
   }
 
-  private mutating func podSecurityContext(of spec: CoreV1.PodSpec) {
+  private mutating func validatePodSecurityContext(of spec: CoreV1.PodSpec) {
     ifObject("securityContext", spec.securityContext) { validator, context in
-      validator.userOrGroupID("fsGroup", context.fsGroup)
-      validator.userOrGroupID("runAsUser", context.runAsUser)
-      validator.userOrGroupID("runAsGroup", context.runAsGroup)
-      validator.each("supplementalGroups", context.supplementalGroups) { $0.userOrGroupID(nil, $1) }
+      validator.validateUserOrGroupID("fsGroup", context.fsGroup)
+      validator.validateUserOrGroupID("runAsUser", context.runAsUser)
+      validator.validateUserOrGroupID("runAsGroup", context.runAsGroup)
+      validator.forEach("supplementalGroups", context.supplementalGroups) {
+        $0.validateUserOrGroupID(nil, $1)
+      }
     }
-    hostNamespaces(of: spec)
+    validateHostNamespaces(of: spec)
     ifObject("securityContext", spec.securityContext) { validator, context in
-      validator.podOnlySecurity(context)
-      validator.profiles(context.seccompProfile, context.appArmorProfile)
+      validator.validatePodOnlySecurity(context)
+      validator.validateProfiles(context.seccompProfile, context.appArmorProfile)
     }
   }
 
-  mutating func userOrGroupID(_ field: String?, _ id: Int64?) {
+  mutating func validateUserOrGroupID(_ field: String?, _ id: Int64?) {
     guard let id, !(0...Int64(Int32.max)).contains(id) else { return }
     invalid(field, id, "must be between 0 and 2147483647, inclusive")
   }
 
   /// With `hostNetwork`, host ports must equal container ports. A template may leave them to the
   /// pod defaults (validatePodHostNetworkDeps).
-  private mutating func hostPortsMatch(of spec: CoreV1.PodSpec, isTemplate: Bool) {
-    each("containers", spec.containers) { validator, container in
-      validator.each("ports", container.ports) { validator, port in
+  private mutating func validateHostNetworkPorts(of spec: CoreV1.PodSpec, isTemplate: Bool) {
+    forEach("containers", spec.containers) { validator, container in
+      validator.forEach("ports", container.ports) { validator, port in
         let hostPort = port.hostPort
         if hostPort == port.containerPort || isTemplate && hostPort == 0 { return }
         validator.invalid(
@@ -142,17 +144,17 @@ extension Validator {
   }
 
   /// Validates a map of resource names to non-negative quantities.
-  mutating func quantities(_ field: String, of parent: JSONObject) {
+  mutating func validateQuantities(_ field: String, of parent: JSONObject) {
     guard case .object(let amounts)? = parent[field] else { return }
     within(field) { validator in
       for member in amounts.members {
-        validator.within(key: member.name) { $0.amount(member.value, of: member.name) }
+        validator.within(key: member.name) { $0.validateAmount(member.value, of: member.name) }
       }
     }
   }
 
   /// ValidateResourceQuantityValue.
-  mutating func amount(_ value: JSONValue, of resource: String) {
+  mutating func validateAmount(_ value: JSONValue, of resource: String) {
     guard let quantity = Quantity(json: value) else {
       return invalid(
         nil, value.string ?? value.text(),
@@ -169,19 +171,19 @@ extension Validator {
 
   // MARK: - Pods
 
-  mutating func pod(_ object: JSONObject) {
+  mutating func validatePod(_ object: JSONObject) {
     let spec = CoreV1.Pod(object).spec
     within("spec") { validator in
-      validator.podSpec(spec, isTemplate: false)
-      validator.trimmedImages(of: spec)
-      validator.each("volumes", spec.volumes) { validator, volume in
+      validator.validatePodSpec(spec, isTemplate: false)
+      validator.validateTrimmedImages(of: spec)
+      validator.forEach("volumes", spec.volumes) { validator, volume in
         guard let image = volume.image, (image["reference"]?.string ?? "").isEmpty else {
           return
         }
         validator.required("image.reference")
       }
     }
-    deletionCost(of: object)
+    validateDeletionCost(of: object)
   }
 
   private static let deletionCost = "controller.kubernetes.io/pod-deletion-cost"
@@ -189,7 +191,7 @@ extension Validator {
   /// Validates the annotation that orders ReplicaSet scale-down
   /// (GetDeletionCostFromPodAnnotations). A plus sign and leading zeros are rejected. An unchanged
   /// value is not checked.
-  mutating func deletionCost(of object: JSONObject, replacing old: JSONObject? = nil) {
+  mutating func validateDeletionCost(of object: JSONObject, replacing old: JSONObject? = nil) {
     let former = old.flatMap { CoreV1.Pod($0).metadata.annotations[Self.deletionCost] }
     guard let text = CoreV1.Pod(object).metadata.annotations[Self.deletionCost], text != former
     else { return }
@@ -199,7 +201,7 @@ extension Validator {
   }
 
   /// Validates the additional rules for a new pod (ValidatePodCreate).
-  mutating func newPod(_ object: JSONObject) {
+  mutating func validateNewPod(_ object: JSONObject) {
     let spec = CoreV1.Pod(object).spec
     within("spec") { validator in
       if !spec.ephemeralContainers.isEmpty {
@@ -213,9 +215,9 @@ extension Validator {
   }
 
   /// Rejects whitespace around image names. Templates are exempt for backward compatibility.
-  private mutating func trimmedImages(of spec: CoreV1.PodSpec) {
+  private mutating func validateTrimmedImages(of spec: CoreV1.PodSpec) {
     for (list, containers) in spec.containerLists {
-      each(list, containers) { validator, container in
+      forEach(list, containers) { validator, container in
         let image = container.image
         let isSpace = { (byte: UInt8?) in byte.map { $0 == 0x20 || (0x09...0x0D).contains($0) } }
         if isSpace(image.utf8.first) ?? false || isSpace(image.utf8.last) ?? false {

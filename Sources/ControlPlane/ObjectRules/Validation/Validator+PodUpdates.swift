@@ -11,11 +11,11 @@ extension Validator {
     was previously negative)
     """
 
-  mutating func podUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validatePodUpdate(_ object: JSONObject, replacing old: JSONObject) {
     appArmorAnnotations(of: object, replacing: old)
     // If more than the metadata changes, the full pod validation checks the annotation.
     if object.without("metadata") == old.without("metadata") {
-      deletionCost(of: object, replacing: old)
+      validateDeletionCost(of: object, replacing: old)
     }
     guard object["spec"] != nil, old["spec"] != nil else { return }
     let (before, after) = (CoreV1.Pod(old).spec, CoreV1.Pod(object).spec)
@@ -28,13 +28,13 @@ extension Validator {
       }
       // The general pod validation also reports this; Kubernetes reports it twice.
       for (list, containers) in lists {
-        validator.each(list, containers) { if $1.image.isEmpty { $0.required("image") } }
+        validator.forEach(list, containers) { if $1.image.isEmpty { $0.required("image") } }
       }
-      validator.deadlineUpdate(after, before)
-      validator.tolerationsUpdate(after, before)
+      validator.validateDeadlineUpdate(after, before)
+      validator.validateTolerationsUpdate(after, before)
       var before = before
       if !before.schedulingGates.isEmpty {
-        validator.placementUpdate(after, before)
+        validator.validatePlacementUpdate(after, before)
         before.json["nodeSelector"] = after.json["nodeSelector"]
         before.affinity = Self.withNodeAffinity(of: after, before)
       }
@@ -46,7 +46,7 @@ extension Validator {
     }
   }
 
-  private mutating func deadlineUpdate(_ after: CoreV1.PodSpec, _ before: CoreV1.PodSpec) {
+  private mutating func validateDeadlineUpdate(_ after: CoreV1.PodSpec, _ before: CoreV1.PodSpec) {
     guard let old = before.activeDeadlineSeconds else { return }
     guard let new = after.activeDeadlineSeconds else {
       return report(
@@ -59,7 +59,8 @@ extension Validator {
   }
 
   /// Existing tolerations are immutable, except for `tolerationSeconds`.
-  private mutating func tolerationsUpdate(_ after: CoreV1.PodSpec, _ before: CoreV1.PodSpec) {
+  private mutating func validateTolerationsUpdate(_ after: CoreV1.PodSpec, _ before: CoreV1.PodSpec)
+  {
     let current = Set(after.tolerations.map { $0.json.without("tolerationSeconds") })
     for toleration in before.tolerations
     where !current.contains(toleration.json.without("tolerationSeconds")) {
@@ -72,7 +73,7 @@ extension Validator {
 
   /// A gated pod may narrow its node selection (KEP 3838), by adding labels or adding requirements
   /// to each term.
-  private mutating func placementUpdate(_ after: CoreV1.PodSpec, _ before: CoreV1.PodSpec) {
+  private mutating func validatePlacementUpdate(_ after: CoreV1.PodSpec, _ before: CoreV1.PodSpec) {
     let labels = before.nodeSelector
     if labels.json.members.contains(where: { after.nodeSelector.json[$0.name] != $0.value }) {
       report(

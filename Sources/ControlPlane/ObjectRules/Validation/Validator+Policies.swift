@@ -12,100 +12,106 @@ extension Validator {
     static let auditExpressionBytesMax = 5 << 10
   }
 
-  mutating func admissionPolicy(_ object: JSONObject) {
+  mutating func validateAdmissionPolicy(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     let policy = Policy(object)
     within("spec") { validator in
-      validator.sharedFields(of: policy, spec)
+      validator.validateSharedFields(of: policy, spec)
       if policy.validations.isEmpty, policy.auditAnnotations.isEmpty {
         for field in ["validations", "auditAnnotations"] {
           validator.required(
             field, "validations or auditAnnotations must contain at least one item")
         }
       }
-      validator.each("validations", of: spec) { $0.validation($1, policy.validations[$2]) }
-      validator.auditAnnotations(of: policy, spec)
+      validator.forEach("validations", of: spec) {
+        $0.validatePolicyValidation($1, policy.validations[$2])
+      }
+      validator.validateAuditAnnotations(of: policy, spec)
     }
   }
 
-  mutating func mutatingPolicy(_ object: JSONObject) {
+  mutating func validateMutatingPolicy(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     let policy = Policy(object)
     within("spec") { validator in
-      validator.sharedFields(of: policy, spec)
+      validator.validateSharedFields(of: policy, spec)
       if policy.mutations.isEmpty { validator.required("mutations", "must have at least one item") }
-      validator.each("mutations", of: spec) { $0.mutation($1, policy.mutations[$2]) }
-      validator.requiredOneOf(["IfNeeded", "Never"], "reinvocationPolicy", of: spec)
-      validator.ifObject("matchConstraints", of: spec) { $0.noDeletions(in: $1) }
+      validator.forEach("mutations", of: spec) { $0.validateMutation($1, policy.mutations[$2]) }
+      validator.requireOneOf(["IfNeeded", "Never"], "reinvocationPolicy", of: spec)
+      validator.ifObject("matchConstraints", of: spec) { $0.validateNoDeletions(in: $1) }
     }
   }
 
-  private mutating func noDeletions(in resources: JSONObject) {
-    each("resourceRules", of: resources) { validator, rule, _ in
-      validator.eachString("operations", of: rule) {
+  private mutating func validateNoDeletions(in resources: JSONObject) {
+    forEach("resourceRules", of: resources) { validator, rule, _ in
+      validator.forEachString("operations", of: rule) {
         if $1 == "DELETE" { $0.unsupported(nil, $1, ["*", "CONNECT", "CREATE", "UPDATE"]) }
       }
     }
   }
 
-  private mutating func mutation(_ json: JSONObject, _ mutation: PolicyMutation) {
+  private mutating func validateMutation(_ json: JSONObject, _ mutation: PolicyMutation) {
     let fields = ["ApplyConfiguration": "applyConfiguration", "JSONPatch": "jsonPatch"]
-    requiredOneOf(fields.keys.sorted(), "patchType", of: json)
+    requireOneOf(fields.keys.sorted(), "patchType", of: json)
     guard let type = json["patchType"]?.string, let field = fields[type] else { return }
     if json[field] == nil { required(field, "must be specified when patchType is \(type)") }
     ifObject(field, of: json) { validator, _ in
-      validator.expression("expression", mutation.expression)
+      validator.validateExpression("expression", mutation.expression)
     }
     for other in fields.values where other != field && json[other] != nil {
       invalid(other, "{...}", "must not be specified when patchType is \(type)")
     }
   }
 
-  private mutating func sharedFields(of policy: Policy, _ spec: JSONObject) {
-    oneOf(["Fail", "Ignore"], "failurePolicy", of: spec)
-    ifObject("paramKind", of: spec) { $0.requiredTexts(["apiVersion", "kind"], of: $1) }
+  private mutating func validateSharedFields(of policy: Policy, _ spec: JSONObject) {
+    validateOneOf(["Fail", "Ignore"], "failurePolicy", of: spec)
+    ifObject("paramKind", of: spec) { $0.requireStrings(["apiVersion", "kind"], of: $1) }
     if spec["matchConstraints"]?.object == nil { required("matchConstraints") }
     ifObject("matchConstraints", of: spec) { validator, constraints in
-      validator.matchResources(constraints)
+      validator.validateMatchResources(constraints)
       if (constraints["resourceRules"]?.array ?? []).isEmpty { validator.required("resourceRules") }
     }
-    matchConditions(policy.conditions)
-    each("variables", of: spec) { $0.variable(policy.variables[$2]) }
+    validateMatchConditions(policy.conditions)
+    forEach("variables", of: spec) { $0.validateVariable(policy.variables[$2]) }
   }
 
-  mutating func matchConditions(_ conditions: MatchConditions) {
+  mutating func validateMatchConditions(_ conditions: MatchConditions) {
     var names: Set<String> = []
-    atMost(Limits.conditionsMax, "matchConditions", conditions.conditions.count)
-    each("matchConditions", conditions.conditions) { validator, condition in
-      validator.expression("expression", condition.expression, ifEmpty: "")
+    validateCount(Limits.conditionsMax, "matchConditions", conditions.conditions.count)
+    forEach("matchConditions", conditions.conditions) { validator, condition in
+      validator.validateExpression("expression", condition.expression, ifEmpty: "")
       guard !condition.name.isEmpty else { return validator.required("name") }
       validator.invalid("name", condition.name, NameSyntax.validateQualifiedName(condition.name))
       if !names.insert(condition.name).inserted { validator.duplicate("name", condition.name) }
     }
   }
 
-  private mutating func matchResources(_ resources: JSONObject) {
-    oneOf(["Equivalent", "Exact"], "matchPolicy", of: resources)
+  private mutating func validateMatchResources(_ resources: JSONObject) {
+    validateOneOf(["Equivalent", "Exact"], "matchPolicy", of: resources)
     for field in ["namespaceSelector", "objectSelector"] {
-      ifObject(field, of: resources) { $0.labelSelector(.init($1)) }
+      ifObject(field, of: resources) { $0.validateLabelSelector(.init($1)) }
     }
     for field in ["resourceRules", "excludeResourceRules"] {
-      each(field, of: resources) { validator, rule, _ in validator.operationRule(rule) }
+      forEach(field, of: resources) { validator, rule, _ in validator.validateOperationRule(rule) }
     }
   }
 
-  private mutating func variable(_ variable: NamedExpression) {
+  private mutating func validateVariable(_ variable: NamedExpression) {
     if variable.name.isEmpty {
       required("name", "name is not specified")
     } else if !Self.isIdentifier(variable.name) {
       invalid("name", variable.name, "name is not a valid CEL identifier")
     }
-    expression("expression", variable.expression)
+    validateExpression("expression", variable.expression)
   }
 
-  private mutating func validation(_ json: JSONObject, _ validation: Policy.Validation) {
-    expression("expression", validation.expression)
-    if let message = validation.messageExpression { expression("messageExpression", message) }
+  private mutating func validatePolicyValidation(
+    _ json: JSONObject, _ validation: Policy.Validation
+  ) {
+    validateExpression("expression", validation.expression)
+    if let message = validation.messageExpression {
+      validateExpression("messageExpression", message)
+    }
     let message = json["message"]?.string ?? ""
     // Iterating backwards over a string of flag emoji takes quadratic time, so use an array.
     let inner = Array(message.drop(while: \.isWhitespace)).reversed().drop(while: \.isWhitespace)
@@ -114,13 +120,13 @@ extension Validator {
     } else if inner.contains(where: \.isNewline) {
       invalid("message", message, "message must not contain line breaks")
     }
-    oneOf(["Forbidden", "Invalid", "RequestEntityTooLarge"], "reason", of: json)
+    validateOneOf(["Forbidden", "Invalid", "RequestEntityTooLarge"], "reason", of: json)
   }
 
-  private mutating func auditAnnotations(of policy: Policy, _ spec: JSONObject) {
-    atMost(Limits.auditAnnotationsMax, "auditAnnotations", policy.auditAnnotations.count)
+  private mutating func validateAuditAnnotations(of policy: Policy, _ spec: JSONObject) {
+    validateCount(Limits.auditAnnotationsMax, "auditAnnotations", policy.auditAnnotations.count)
     var keys: Set<String> = []
-    each("auditAnnotations", of: spec) { validator, _, index in
+    forEach("auditAnnotations", of: spec) { validator, _, index in
       let annotation = policy.auditAnnotations[index]
       let key = "\(policy.name)/\(annotation.name)"
       validator.invalid("key", key, NameSyntax.validateQualifiedName(key))
@@ -129,12 +135,12 @@ extension Validator {
         return validator.required(
           "valueExpression", "must not exceed \(Limits.auditExpressionBytesMax) bytes in length")
       }
-      validator.expression(
+      validator.validateExpression(
         "valueExpression", annotation.expression, ifEmpty: "valueExpression is not specified")
     }
   }
 
-  private mutating func expression(
+  private mutating func validateExpression(
     _ field: String, _ expression: AdmissionExpression,
     ifEmpty detail: String = "expression is not specified"
   ) {
@@ -147,34 +153,34 @@ extension Validator {
 
   // MARK: - Bindings
 
-  mutating func admissionBinding(_ object: JSONObject, hasActions: Bool = true) {
+  mutating func validateAdmissionBinding(_ object: JSONObject, hasActions: Bool = true) {
     let spec = object["spec"]?.object ?? JSONObject()
     within("spec") { validator in
       if (spec["policyName"]?.string ?? "").isEmpty { validator.required("policyName") }
-      validator.subdomain("policyName", spec["policyName"]?.string)
-      validator.ifObject("paramRef", of: spec) { $0.paramReference($1) }
-      validator.ifObject("matchResources", of: spec) { $0.matchResources($1) }
-      guard !hasActions else { return validator.validationActions(of: spec) }
-      validator.ifObject("matchResources", of: spec) { $0.noDeletions(in: $1) }
+      validator.validateSubdomain("policyName", spec["policyName"]?.string)
+      validator.ifObject("paramRef", of: spec) { $0.validateParamReference($1) }
+      validator.ifObject("matchResources", of: spec) { $0.validateMatchResources($1) }
+      guard !hasActions else { return validator.validateBindingActions(of: spec) }
+      validator.ifObject("matchResources", of: spec) { $0.validateNoDeletions(in: $1) }
     }
   }
 
-  private mutating func paramReference(_ reference: JSONObject) {
+  private mutating func validateParamReference(_ reference: JSONObject) {
     let name = reference["name"]?.string ?? ""
     let hasSelector = reference["selector"]?.object != nil
     invalid("name", name, NameSyntax.validatePathSegment(name))
     for field in ["name", "selector"] where hasSelector && !name.isEmpty {
       forbidden(field, "name and selector are mutually exclusive")
     }
-    ifObject("selector", of: reference) { $0.labelSelector(.init($1)) }
+    ifObject("selector", of: reference) { $0.validateLabelSelector(.init($1)) }
     if name.isEmpty, !hasSelector { required(nil, "one of name or selector must be specified") }
-    requiredOneOf(["Deny", "Allow"], "parameterNotFoundAction", of: reference)
+    requireOneOf(["Deny", "Allow"], "parameterNotFoundAction", of: reference)
   }
 
-  private mutating func validationActions(of spec: JSONObject) {
+  private mutating func validateBindingActions(of spec: JSONObject) {
     let field = "validationActions"
     var seen: Set<String> = []
-    eachString(field, of: spec) { validator, action in
+    forEachString(field, of: spec) { validator, action in
       let supported = ["Audit", "Deny", "Warn"]
       if !supported.contains(action) { validator.unsupported(nil, action, supported) }
       if !seen.insert(action).inserted { validator.duplicate(nil, action) }

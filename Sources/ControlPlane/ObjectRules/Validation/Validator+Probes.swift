@@ -3,18 +3,18 @@ import Objects
 
 /// Validates core/v1 Probe and Lifecycle.
 extension Validator {
-  mutating func probes(of container: CoreV1.Container) {
+  mutating func validateProbes(of container: CoreV1.Container) {
     for (field, probe) in [
       ("livenessProbe", container.livenessProbe), ("readinessProbe", container.readinessProbe),
       ("startupProbe", container.startupProbe),
     ] {
       ifObject(field, probe) { validator, probe in
-        validator.handler(probe.json)
+        validator.validateHandler(probe.json)
         for number in [
           "initialDelaySeconds", "timeoutSeconds", "periodSeconds", "successThreshold",
           "failureThreshold",
         ] {
-          validator.nonnegative(number, of: probe.json)
+          validator.validateNonnegative(number, of: probe.json)
         }
         if field == "readinessProbe" {
           if let grace = probe.terminationGracePeriodSeconds {
@@ -32,18 +32,18 @@ extension Validator {
     }
   }
 
-  mutating func lifecycle(of container: CoreV1.Container) {
+  mutating func validateLifecycle(of container: CoreV1.Container) {
     ifObject("lifecycle", container.lifecycle) { validator, lifecycle in
-      validator.ifObject("postStart", lifecycle.postStart) { $0.handler($1.json) }
-      validator.ifObject("preStop", lifecycle.preStop) { $0.handler($1.json) }
+      validator.ifObject("postStart", lifecycle.postStart) { $0.validateHandler($1.json) }
+      validator.ifObject("preStop", lifecycle.preStop) { $0.validateHandler($1.json) }
     }
   }
 
   /// A sleep hook must not exceed the termination grace period (validateSleepAction).
-  mutating func sleepActions(of spec: CoreV1.PodSpec) {
+  mutating func validateSleepActions(of spec: CoreV1.PodSpec) {
     guard let grace = spec.terminationGracePeriodSeconds else { return }
     for (list, containers) in spec.containerLists.reversed() {
-      each(list, containers) { validator, container in
+      forEach(list, containers) { validator, container in
         let lifecycle = container.lifecycle
         for (hook, handler) in [
           ("postStart", lifecycle?.postStart), ("preStop", lifecycle?.preStop),
@@ -61,7 +61,7 @@ extension Validator {
   private static let handlers = ["exec", "httpGet", "tcpSocket", "grpc", "sleep"]
 
   /// Requires exactly one handler type.
-  private mutating func handler(_ handler: JSONObject) {
+  private mutating func validateHandler(_ handler: JSONObject) {
     var count = 0
     for field in Self.handlers {
       guard let action = handler[field]?.object else { continue }
@@ -74,18 +74,18 @@ extension Validator {
         switch field {
         case "exec":
           if CoreV1.ExecAction(action).command.isEmpty { validator.required("command") }
-        case "httpGet": validator.httpGet(.init(action))
+        case "httpGet": validator.validateHTTPGet(.init(action))
         case "sleep": break
-        default: validator.portNumberOrName("port", CoreV1.TCPSocketAction(action).port)
+        default: validator.validatePortNumberOrName("port", CoreV1.TCPSocketAction(action).port)
         }
       }
     }
     if count == 0 { required(nil, "must specify a handler type") }
   }
 
-  private mutating func httpGet(_ action: CoreV1.HTTPGetAction) {
+  private mutating func validateHTTPGet(_ action: CoreV1.HTTPGetAction) {
     if action.path.isEmpty { required("path") }
-    portNumberOrName("port", action.port)
+    validatePortNumberOrName("port", action.port)
     let scheme = action.scheme
     let supported = ["HTTP", "HTTPS"]
     if !supported.contains(scheme) { unsupported("scheme", scheme, supported) }

@@ -4,35 +4,35 @@ import Objects
 
 /// Validates ResourceQuota, LimitRange and PriorityClass.
 extension Validator {
-  mutating func resourceQuota(_ object: JSONObject) {
+  mutating func validateResourceQuota(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     within("spec") { validator in
-      validator.quotaAmounts("hard", of: spec)
-      validator.quotaScopes(of: spec)
+      validator.validateQuotaAmounts("hard", of: spec)
+      validator.validateQuotaScopes(of: spec)
       validator.ifObject("scopeSelector", of: spec) { validator, selector in
-        validator.each("matchExpressions", of: selector) { validator, expression, _ in
-          validator.scopeExpression(expression)
+        validator.forEach("matchExpressions", of: selector) { validator, expression, _ in
+          validator.validateScopeExpression(expression)
         }
       }
     }
   }
 
-  mutating func quotaAmounts(_ field: String, of parent: JSONObject) {
+  mutating func validateQuotaAmounts(_ field: String, of parent: JSONObject) {
     guard case .object(let amounts)? = parent[field] else { return }
     within(field) { validator in
       for member in amounts.members {
         validator.within(key: member.name) { validator in
-          validator.resourceName(
+          validator.validateResourceName(
             member.name, "resource type", ResourceNames.isStandardForQuota,
             "must be a standard resource for quota")
-          validator.amount(member.value, of: member.name)
+          validator.validateAmount(member.value, of: member.name)
         }
       }
     }
   }
 
   /// Kubernetes prints these names without quotes.
-  private mutating func resourceName(
+  private mutating func validateResourceName(
     _ name: String, _ category: String, _ isAllowed: (String) -> Bool, _ detail: String
   ) {
     for message in NameSyntax.validateQualifiedName(name) {
@@ -50,7 +50,7 @@ extension Validator {
     "PriorityClass", "Terminating", "VolumeAttributesClass",
   ]
 
-  private mutating func quotaScopes(of spec: JSONObject) {
+  private mutating func validateQuotaScopes(of spec: JSONObject) {
     let scopes = (spec["scopes"]?.array ?? []).compactMap(\.string)
     guard !scopes.isEmpty else { return }
     let value = "[]core.ResourceQuotaScope{\(scopes.joined(separator: ", "))}"
@@ -74,14 +74,14 @@ extension Validator {
     }
   }
 
-  private mutating func scopeExpression(_ expression: JSONObject) {
-    requiredOneOf(Self.scopes, "scopeName", of: expression)
+  private mutating func validateScopeExpression(_ expression: JSONObject) {
+    requireOneOf(Self.scopes, "scopeName", of: expression)
     let hasValues = ["PriorityClass", "VolumeAttributesClass"].contains(
       expression["scopeName"]?.string)
     guard hasValues || expression["operator"] == "Exists" else {
-      return requiredOneOf(["Exists"], "operator", of: expression)
+      return requireOneOf(["Exists"], "operator", of: expression)
     }
-    selectorOperator(of: .init(expression))
+    validateSelectorOperator(of: .init(expression))
   }
 
   /// Whether a quota with this scope may limit the resource (IsResourceQuotaScopeValidForResource).
@@ -100,7 +100,7 @@ extension Validator {
     }
   }
 
-  mutating func resourceQuotaUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateResourceQuotaUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let scopes = Set((object["spec"]?["scopes"]?.array ?? []).compactMap(\.string))
     let before = Set((old["spec"]?["scopes"]?.array ?? []).compactMap(\.string))
     guard scopes != before else { return }
@@ -112,11 +112,11 @@ extension Validator {
 
   // MARK: - Limits
 
-  mutating func limitRange(_ object: JSONObject) {
+  mutating func validateLimitRange(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     var types: Set<String> = []
     within("spec") { validator in
-      validator.each("limits", of: spec) { validator, limit, _ in
+      validator.forEach("limits", of: spec) { validator, limit, _ in
         let type = limit["type"]?.string ?? ""
         let messages = NameSyntax.validateQualifiedName(type)
         validator.invalid("type", type, messages)
@@ -126,7 +126,7 @@ extension Validator {
           validator.invalid("type", type, "must be a standard limit type or fully qualified")
         }
         if !types.insert(type).inserted { validator.duplicate("type", type) }
-        validator.limit(limit, type)
+        validator.validateLimit(limit, type)
       }
     }
   }
@@ -135,16 +135,18 @@ extension Validator {
     "max", "min", "default", "defaultRequest", "maxLimitRequestRatio",
   ]
 
-  private mutating func limit(_ limit: JSONObject, _ type: String) {
+  private mutating func validateLimit(_ limit: JSONObject, _ type: String) {
     var names: [String] = []
     var seen: Set<String> = []
     var amounts: [String: [String: Quantity]] = [:]
     for field in Self.limitFields {
-      quantities(field, of: limit)
+      validateQuantities(field, of: limit)
       for member in limit[field]?.object?.members ?? [] {
         if seen.insert(member.name).inserted { names.append(member.name) }
         if type == "Container" || type == "Pod" {
-          within("\(field)[\(member.name.truncated())]") { $0.containerResource(member.name) }
+          within("\(field)[\(member.name.truncated())]") {
+            $0.validateContainerResource(member.name)
+          }
         }
         amounts[field, default: [:]][member.name] = Quantity(json: member.value)
       }
@@ -161,12 +163,12 @@ extension Validator {
       required(nil, "either minimum or maximum storage value is required, but neither was provided")
     }
     for name in names.sorted() {
-      limitOrder(of: name) { amounts[$0]?[name] }
+      validateLimitOrder(of: name) { amounts[$0]?[name] }
     }
   }
 
   /// Checks that min, default request, default and max are in ascending order.
-  private mutating func limitOrder(of name: String, _ amount: (String) -> Quantity?) {
+  private mutating func validateLimitOrder(of name: String, _ amount: (String) -> Quantity?) {
     let descriptions = [
       "min": "min value", "max": "max value", "default": "default value",
       "defaultRequest": "default request value",
@@ -205,7 +207,7 @@ extension Validator {
     "system-cluster-critical": 2_000_000_000, "system-node-critical": 2_000_001_000,
   ]
 
-  mutating func priorityClass(_ object: JSONObject) {
+  mutating func validatePriorityClass(_ object: JSONObject) {
     let name = AnyKind.Object(object).metadata.name
     let value = object["value"]?.int64 ?? 0
     if name.hasPrefix("system-") {
@@ -220,13 +222,13 @@ extension Validator {
         "value",
         "maximum allowed value of a user defined priority is \(Self.userPriorityMax)")
     }
-    oneOf(["PreemptLowerPriority", "Never"], "preemptionPolicy", of: object)
+    validateOneOf(["PreemptLowerPriority", "Never"], "preemptionPolicy", of: object)
   }
 
-  mutating func priorityClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validatePriorityClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
     if object["value"]?.int64 ?? 0 != old["value"]?.int64 ?? 0 {
       forbidden("value", "may not be changed in an update.")
     }
-    immutable("preemptionPolicy", of: object, replacing: old)
+    validateImmutable("preemptionPolicy", of: object, replacing: old)
   }
 }

@@ -6,18 +6,18 @@ import Objects
 extension Validator {
   static let rbacGroup = "rbac.authorization.k8s.io"
 
-  mutating func role(_ object: JSONObject, isNamespaced: Bool) {
+  mutating func validateRole(_ object: JSONObject, isNamespaced: Bool) {
     let role = RBACV1.ClusterRole(object)
-    each("rules", role.rules) { $0.policyRule($1, isNamespaced: isNamespaced) }
+    forEach("rules", role.rules) { $0.validatePolicyRule($1, isNamespaced: isNamespaced) }
     ifObject("aggregationRule", role.aggregationRule) { validator, rule in
       let field = "clusterRoleSelectors"
       if rule.clusterRoleSelectors.isEmpty {
         validator.required(
           field, "at least one clusterRoleSelector required if aggregationRule is non-nil")
       }
-      validator.each(field, rule.clusterRoleSelectors) { validator, selector in
+      validator.forEach(field, rule.clusterRoleSelectors) { validator, selector in
         let known = validator.errors.count
-        validator.labelSelector(selector)
+        validator.validateLabelSelector(selector)
         // Kubernetes also fails to convert the selector, and prints the nil result.
         if validator.errors.count > known {
           validator.invalid(nil, "null", "invalid label selector.")
@@ -26,7 +26,7 @@ extension Validator {
     }
   }
 
-  private mutating func policyRule(_ rule: RBACV1.PolicyRule, isNamespaced: Bool) {
+  private mutating func validatePolicyRule(_ rule: RBACV1.PolicyRule, isNamespaced: Bool) {
     if rule.verbs.isEmpty { required("verbs", "verbs must contain at least one value") }
     let paths = rule.nonResourceURLs
     if !paths.isEmpty {
@@ -50,7 +50,7 @@ extension Validator {
     }
   }
 
-  mutating func roleBinding(_ object: JSONObject, isNamespaced: Bool) {
+  mutating func validateRoleBinding(_ object: JSONObject, isNamespaced: Bool) {
     let binding = RBACV1.ClusterRoleBinding(object)
     let role = binding.roleRef
     within("roleRef") { validator in
@@ -58,12 +58,12 @@ extension Validator {
       if group != Self.rbacGroup { validator.unsupported("apiGroup", group, [Self.rbacGroup]) }
       let kinds = isNamespaced ? ["Role", "ClusterRole"] : ["ClusterRole"]
       if !kinds.contains(role.kind) { validator.unsupported("kind", role.kind, kinds) }
-      validator.requiredName("name", role.name, NameSyntax.validatePathSegment)
+      validator.requireName("name", role.name, NameSyntax.validatePathSegment)
     }
-    each("subjects", binding.subjects) { $0.subject($1, isNamespaced: isNamespaced) }
+    forEach("subjects", binding.subjects) { $0.validateSubject($1, isNamespaced: isNamespaced) }
   }
 
-  private mutating func subject(_ subject: RBACV1.Subject, isNamespaced: Bool) {
+  private mutating func validateSubject(_ subject: RBACV1.Subject, isNamespaced: Bool) {
     let name = subject.name
     let group = subject.apiGroup
     if name.isEmpty { required("name") }
@@ -78,7 +78,7 @@ extension Validator {
     }
   }
 
-  mutating func roleBindingUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateRoleBindingUpdate(_ object: JSONObject, replacing old: JSONObject) {
     guard object["roleRef"] != old["roleRef"] else { return }
     report(
       .invalid, "roleRef", value: GoText.structure("rbac.RoleRef", object["roleRef"]),

@@ -8,43 +8,47 @@ extension Validator {
   /// The maximum length of most lists in these kinds.
   private static let listMax = 32
 
-  mutating func deviceClass(_ object: JSONObject) {
+  mutating func validateDeviceClass(_ object: JSONObject) {
     ifObject("spec", of: object) { validator, spec in
       let spec = ResourceV1.DeviceClassSpec(spec)
-      validator.deviceSelectors(spec.selectors)
-      validator.deviceConfiguration(spec.config.map { .init($0.json) }, requests: [])
+      validator.validateDeviceSelectors(spec.selectors)
+      validator.validateDeviceConfiguration(spec.config.map { .init($0.json) }, requests: [])
       if let name = spec.extendedResourceName, ResourceNames.isNative(name) {
         validator.invalid("extendedResourceName", name, "must be an extended resource name")
       }
     }
   }
 
-  mutating func resourceClaimTemplate(_ object: JSONObject) {
+  mutating func validateResourceClaimTemplate(_ object: JSONObject) {
     ifObject("spec", of: object) { validator, spec in
       let metadata = ResourceV1.ResourceClaimTemplateSpec(spec).metadata
       validator.within("metadata") { validator in
-        validator.labels("labels", metadata.labels)
-        validator.annotations(metadata.annotations)
+        validator.validateLabels("labels", metadata.labels)
+        validator.validateAnnotations(metadata.annotations)
       }
-      validator.claimSpec(of: spec)
+      validator.validateResourceClaimSpec(of: spec)
     }
   }
 
-  mutating func claimSpec(of holder: JSONObject) {
+  mutating func validateResourceClaimSpec(of holder: JSONObject) {
     let claim = ResourceV1.ResourceClaim(holder).spec.devices
     let requests = Self.requestNames(of: claim)
     within("spec.devices") { validator in
-      validator.namedList("requests", claim.requests, atMost: Self.listMax) { $0.deviceRequest($1) }
-      validator.atMost(Self.listMax, "constraints", claim.constraints.count)
-      validator.each("constraints", claim.constraints) { validator, constraint in
-        validator.requestReferences(constraint.requests, among: requests)
+      validator.validateNamedList("requests", claim.requests, atMost: Self.listMax) {
+        $0.validateDeviceRequest($1)
+      }
+      validator.validateCount(Self.listMax, "constraints", claim.constraints.count)
+      validator.forEach("constraints", claim.constraints) { validator, constraint in
+        validator.validateRequestReferences(constraint.requests, among: requests)
         let fields = ["matchAttribute", "distinctAttribute"]
-        guard let field = validator.exactlyOne(of: fields, in: constraint.json) else { return }
+        guard let field = validator.requireExactlyOne(of: fields, in: constraint.json) else {
+          return
+        }
         validator.within(field) {
-          $0.attributeName(constraint.json[field]?.string ?? "", needsDomain: true)
+          $0.validateAttributeName(constraint.json[field]?.string ?? "", needsDomain: true)
         }
       }
-      validator.deviceConfiguration(claim.config, requests: requests)
+      validator.validateDeviceConfiguration(claim.config, requests: requests)
     }
   }
 
@@ -55,39 +59,39 @@ extension Validator {
       })
   }
 
-  private mutating func deviceRequest(_ request: ResourceV1.DeviceRequest) {
-    _ = exactlyOne(of: ["exactly", "firstAvailable"], in: request.json)
-    ifObject("exactly", request.exactly) { $0.deviceChoice($1) }
-    namedList("firstAvailable", request.firstAvailable, atMost: 8) {
-      $0.deviceChoice(.init($1.json))
+  private mutating func validateDeviceRequest(_ request: ResourceV1.DeviceRequest) {
+    _ = requireExactlyOne(of: ["exactly", "firstAvailable"], in: request.json)
+    ifObject("exactly", request.exactly) { $0.validateDeviceChoice($1) }
+    validateNamedList("firstAvailable", request.firstAvailable, atMost: 8) {
+      $0.validateDeviceChoice(.init($1.json))
     }
   }
 
-  private mutating func deviceChoice(_ request: ResourceV1.ExactDeviceRequest) {
+  private mutating func validateDeviceChoice(_ request: ResourceV1.ExactDeviceRequest) {
     if request.deviceClassName.isEmpty { required("deviceClassName") }
-    subdomain("deviceClassName", request.json["deviceClassName"]?.string)
-    deviceSelectors(request.selectors)
-    oneOf(["All", "ExactCount"], "allocationMode", of: request.json)
+    validateSubdomain("deviceClassName", request.json["deviceClassName"]?.string)
+    validateDeviceSelectors(request.selectors)
+    validateOneOf(["All", "ExactCount"], "allocationMode", of: request.json)
     let count = request.count
     if request.allocationMode == "All", count != 0 {
       invalid("count", count, "must not be set when allocationMode is All")
     } else if count < 0 {
       invalid("count", count, "must be greater than zero")
     }
-    atMost(16, "tolerations", request.tolerations.count)
-    each("tolerations", request.tolerations) { validator, toleration in
-      if toleration.json["key"] != nil { validator.labelName("key", toleration.key) }
-      validator.oneOf(["Equal", "Exists"], "operator", of: toleration.json)
-      validator.oneOf(["NoExecute", "NoSchedule", "None"], "effect", of: toleration.json)
+    validateCount(16, "tolerations", request.tolerations.count)
+    forEach("tolerations", request.tolerations) { validator, toleration in
+      if toleration.json["key"] != nil { validator.validateLabelName("key", toleration.key) }
+      validator.validateOneOf(["Equal", "Exists"], "operator", of: toleration.json)
+      validator.validateOneOf(["NoExecute", "NoSchedule", "None"], "effect", of: toleration.json)
       if toleration.operator == "Exists", let value = toleration.json["value"]?.string {
         validator.invalid("value", value, "must be empty for the operator Exists")
       }
     }
   }
 
-  private mutating func deviceSelectors(_ selectors: [ResourceV1.DeviceSelector]) {
-    atMost(Self.listMax, "selectors", selectors.count)
-    each("selectors", Array(selectors.enumerated())) { validator, selector in
+  private mutating func validateDeviceSelectors(_ selectors: [ResourceV1.DeviceSelector]) {
+    validateCount(Self.listMax, "selectors", selectors.count)
+    forEach("selectors", Array(selectors.enumerated())) { validator, selector in
       guard let text = selector.element.cel?.expression else { return validator.required("cel") }
       guard text.utf8.count <= 10 << 10 else {
         return validator.report(.tooLong, "cel.expression", "may not be more than 10240 bytes")
@@ -100,14 +104,14 @@ extension Validator {
     }
   }
 
-  private mutating func deviceConfiguration(
+  private mutating func validateDeviceConfiguration(
     _ configs: [ResourceV1.DeviceClaimConfiguration], requests: Set<String>
   ) {
-    atMost(Self.listMax, "config", configs.count)
-    each("config", configs) { validator, config in
-      validator.requestReferences(config.requests, among: requests)
+    validateCount(Self.listMax, "config", configs.count)
+    forEach("config", configs) { validator, config in
+      validator.validateRequestReferences(config.requests, among: requests)
       guard let opaque = config.opaque else { return validator.required("opaque") }
-      validator.driverName("opaque.driver", opaque.driver)
+      validator.validateDriverName("opaque.driver", opaque.driver)
       guard let parameters = opaque.parameters else {
         return validator.required("opaque.parameters")
       }
@@ -117,9 +121,9 @@ extension Validator {
     }
   }
 
-  private mutating func requestReferences(_ requests: [String], among names: Set<String>) {
+  private mutating func validateRequestReferences(_ requests: [String], among names: Set<String>) {
     var seen: Set<String> = []
-    each("requests", requests) { validator, name in
+    forEach("requests", requests) { validator, name in
       if !names.contains(name) { validator.invalid(nil, name, Self.unknownRequest) }
       if !seen.insert(name).inserted { validator.duplicate(nil, name) }
     }
@@ -130,14 +134,14 @@ extension Validator {
 
   // MARK: - Status
 
-  mutating func resourceClaimStatus(_ json: JSONObject) {
+  mutating func validateResourceClaimStatus(_ json: JSONObject) {
     let (status, before) = (
       ResourceV1.ResourceClaimStatus(json), ResourceV1.ResourceClaim(old ?? JSONObject())
     )
-    atMost(256, "reservedFor", status.reservedFor.count)
+    validateCount(256, "reservedFor", status.reservedFor.count)
     var uids: Set<String> = []
-    each("reservedFor", status.reservedFor) { validator, consumer in
-      validator.requiredTexts(["resource", "name", "uid"], of: consumer.json)
+    forEach("reservedFor", status.reservedFor) { validator, consumer in
+      validator.requireStrings(["resource", "name", "uid"], of: consumer.json)
       if !uids.insert(consumer.uid).inserted { validator.duplicate(nil, consumer.uid) }
     }
     if status.allocation == nil, !uids.isEmpty {
@@ -148,34 +152,36 @@ extension Validator {
       forbidden("reservedFor", "may not get new entries while the claim is being deleted")
     }
     if before.status.allocation == nil {
-      ifObject("allocation", status.allocation) { $0.allocation($1, of: before.spec.devices) }
+      ifObject("allocation", status.allocation) {
+        $0.validateAllocation($1, of: before.spec.devices)
+      }
     } else if status.allocation != nil {
-      immutableValue("allocation", of: json, replacing: before.status.json)
+      validateImmutableValue("allocation", of: json, replacing: before.status.json)
     }
     let allocated = Set(
       (status.allocation?.devices.results ?? []).map { [$0.driver, $0.pool, $0.device] })
-    each("devices", status.devices) { validator, device in
+    forEach("devices", status.devices) { validator, device in
       let id = [device.driver, device.pool, device.device]
       guard !allocated.contains(id) else { return }
       validator.invalid(nil, id.joined(separator: "/"), "must be an allocated device of the claim")
     }
   }
 
-  private mutating func allocation(
+  private mutating func validateAllocation(
     _ allocation: ResourceV1.AllocationResult, of claim: ResourceV1.DeviceClaim
   ) {
     let requests = Self.requestNames(of: claim)
     let privileged = Set(claim.requests.filter { $0.exactly?.adminAccess == true }.map(\.name))
-    ifObject("nodeSelector", allocation.nodeSelector) { $0.nodeSelector($1) }
+    ifObject("nodeSelector", allocation.nodeSelector) { $0.validateNodeSelector($1) }
     let results = allocation.devices.results
     within("devices") { validator in
-      validator.atMost(Self.listMax, "results", results.count)
-      validator.each("results", results) { validator, result in
+      validator.validateCount(Self.listMax, "results", results.count)
+      validator.forEach("results", results) { validator, result in
         if !requests.contains(result.request) {
           validator.invalid("request", result.request, Self.unknownRequest)
         }
-        validator.driverName("driver", result.driver)
-        validator.poolName("pool", result.pool)
+        validator.validateDriverName("driver", result.driver)
+        validator.validatePoolName("pool", result.pool)
         validator.invalid("device", result.device, NameSyntax.validateLabel(result.device))
         if result.adminAccess == true, !privileged.contains(result.request) {
           validator.forbidden("adminAccess", "the request does not ask for admin access")
@@ -186,12 +192,12 @@ extension Validator {
 
   // MARK: - Pods
 
-  mutating func resourceClaims(of spec: CoreV1.PodSpec) {
+  mutating func validateResourceClaims(of spec: CoreV1.PodSpec) {
     let names = Set(spec.resourceClaims.map(\.name))
     var seen: Set<String> = []
-    each("resourceClaims", spec.resourceClaims) { validator, claim in
+    forEach("resourceClaims", spec.resourceClaims) { validator, claim in
       let name = claim.name
-      validator.requiredName("name", name, NameSyntax.validateLabel)
+      validator.requireName("name", name, NameSyntax.validateLabel)
       if !seen.insert(name).inserted { validator.duplicate("name", name) }
       let fields = ["resourceClaimName", "resourceClaimTemplateName"].filter {
         claim.json[$0] != nil
@@ -206,17 +212,19 @@ extension Validator {
       }
     }
     for (list, containers) in spec.containerLists.reversed() {
-      each(list, containers) { validator, container in
-        validator.within("resources") { $0.containerClaims(of: container.resources, among: names) }
+      forEach(list, containers) { validator, container in
+        validator.within("resources") {
+          $0.validateContainerClaims(of: container.resources, among: names)
+        }
       }
     }
   }
 
-  private mutating func containerClaims(
+  private mutating func validateContainerClaims(
     of resources: CoreV1.ResourceRequirements, among names: Set<String>
   ) {
     var seen: Set<String> = []
-    each("claims", resources.claims) { validator, claim in
+    forEach("claims", resources.claims) { validator, claim in
       guard !claim.name.isEmpty else { return validator.required() }
       let key = claim.request.isEmpty ? claim.name : "\(claim.name)/\(claim.request)"
       if !seen.insert(key).inserted { validator.duplicate(nil, key) }

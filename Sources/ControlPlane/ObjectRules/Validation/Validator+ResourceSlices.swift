@@ -7,39 +7,40 @@ import Objects
 extension Validator {
   private static let nodeFields = ["nodeName", "nodeSelector", "allNodes"]
 
-  mutating func resourceSlice(_ object: JSONObject) {
+  mutating func validateResourceSlice(_ object: JSONObject) {
     let spec = ResourceV1.ResourceSlice(object).spec
     within("spec") { validator in
-      validator.driverName("driver", spec.driver)
-      validator.poolName("pool.name", spec.pool.name)
-      validator.nonnegative("pool.generation", spec.pool.generation)
+      validator.validateDriverName("driver", spec.driver)
+      validator.validatePoolName("pool.name", spec.pool.name)
+      validator.validateNonnegative("pool.generation", spec.pool.generation)
       if spec.pool.resourceSliceCount <= 0 {
         validator.invalid(
           "pool.resourceSliceCount", spec.pool.resourceSliceCount, "must be greater than zero")
       }
-      validator.nodeSelection(of: spec.json, by: Self.nodeFields + ["perDeviceNodeSelection"])
-      validator.namedList("sharedCounters", spec.sharedCounters, atMost: 8) {
-        $0.counters($1.counters)
+      validator.validateNodeSelection(
+        of: spec.json, by: Self.nodeFields + ["perDeviceNodeSelection"])
+      validator.validateNamedList("sharedCounters", spec.sharedCounters, atMost: 8) {
+        $0.validateCounters($1.counters)
       }
-      validator.namedList("devices", spec.devices, atMost: 128) {
-        $0.device($1, selectsNodes: spec.perDeviceNodeSelection == true)
+      validator.validateNamedList("devices", spec.devices, atMost: 128) {
+        $0.validateDevice($1, selectsNodes: spec.perDeviceNodeSelection == true)
       }
     }
   }
 
-  mutating func resourceSliceUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateResourceSliceUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let (spec, before) = (ResourceV1.ResourceSlice(object).spec, ResourceV1.ResourceSlice(old).spec)
     within("spec") { validator in
       for field in ["driver", "nodeName"] {
-        validator.immutable(field, of: spec.json, replacing: before.json)
+        validator.validateImmutable(field, of: spec.json, replacing: before.json)
       }
       validator.within("pool") {
-        $0.immutable("name", of: spec.pool.json, replacing: before.pool.json)
+        $0.validateImmutable("name", of: spec.pool.json, replacing: before.pool.json)
       }
     }
   }
 
-  mutating func poolName(_ field: String, _ name: String) {
+  mutating func validatePoolName(_ field: String, _ name: String) {
     guard !name.isEmpty else { return required(field) }
     if name.utf8.count > 253 { return report(.tooLong, field, "may not be more than 253 bytes") }
     for part in name.split(byte: "/", omittingEmptySubsequences: false).map(String.init) {
@@ -48,31 +49,31 @@ extension Validator {
   }
 
   /// Checks the name of an attribute or a capacity: an identifier, optionally after a domain.
-  mutating func attributeName(_ name: String, needsDomain: Bool = false) {
+  mutating func validateAttributeName(_ name: String, needsDomain: Bool = false) {
     let parts = name.split(byte: "/", omittingEmptySubsequences: false).map(String.init)
     guard parts.count == 2 || parts.count == 1 && !needsDomain, let id = parts.last else {
       return invalid(nil, name, "must have the form DOMAIN/NAME")
     }
-    if parts.count == 2 { driverName(nil, parts[0]) }
+    if parts.count == 2 { validateDriverName(nil, parts[0]) }
     if id.utf8.count > 32 { report(.tooLong, nil, "may not be more than 32 bytes") }
     if !Self.isIdentifier(id) { invalid(nil, id, "must be a C identifier") }
   }
 
-  private mutating func nodeSelection(of json: JSONObject, by fields: [String]) {
+  private mutating func validateNodeSelection(of json: JSONObject, by fields: [String]) {
     for field in fields where json[field] == false {
       report(.invalid, field, value: "false", "must be true or absent")
     }
-    _ = exactlyOne(of: fields, in: JSONObject(json.members.filter { $0.value != false }))
-    subdomain("nodeName", json["nodeName"]?.string)
+    _ = requireExactlyOne(of: fields, in: JSONObject(json.members.filter { $0.value != false }))
+    validateSubdomain("nodeName", json["nodeName"]?.string)
     ifObject("nodeSelector", of: json) { validator, selector in
-      validator.nodeSelector(.init(selector))
+      validator.validateNodeSelector(.init(selector))
       guard let terms = selector["nodeSelectorTerms"], terms.array?.count ?? 0 > 1 else { return }
       validator.report(
         .invalid, "nodeSelectorTerms", value: terms.text(), "must have exactly one term")
     }
   }
 
-  private mutating func device(_ device: ResourceV1.Device, selectsNodes: Bool) {
+  private mutating func validateDevice(_ device: ResourceV1.Device, selectsNodes: Bool) {
     let (attributes, capacity) = (device.attributes?.members ?? [], device.capacity?.members ?? [])
     if attributes.count + capacity.count > 32 {
       invalid(
@@ -82,34 +83,36 @@ extension Validator {
     for (field, members) in [("attributes", attributes), ("capacity", capacity)] {
       for member in members {
         within("\(field)[\(member.name.truncated())]") { validator in
-          validator.attributeName(member.name)
-          if field == "attributes" { validator.attribute(member.value.object ?? JSONObject()) }
+          validator.validateAttributeName(member.name)
+          if field == "attributes" {
+            validator.validateAttribute(member.value.object ?? JSONObject())
+          }
         }
       }
     }
-    atMost(16, "taints", device.taints.count)
-    each("taints", device.taints) { validator, taint in
-      validator.labelName("key", taint.key)
-      validator.requiredOneOf(["NoExecute", "NoSchedule", "None"], "effect", taint.effect)
+    validateCount(16, "taints", device.taints.count)
+    forEach("taints", device.taints) { validator, taint in
+      validator.validateLabelName("key", taint.key)
+      validator.requireOneOf(["NoExecute", "NoSchedule", "None"], "effect", taint.effect)
     }
-    atMost(2, "consumesCounters", device.consumesCounters.count)
-    each("consumesCounters", device.consumesCounters) { validator, consumption in
-      validator.requiredName("counterSet", consumption.counterSet, NameSyntax.validateLabel)
-      validator.counters(consumption.counters)
+    validateCount(2, "consumesCounters", device.consumesCounters.count)
+    forEach("consumesCounters", device.consumesCounters) { validator, consumption in
+      validator.requireName("counterSet", consumption.counterSet, NameSyntax.validateLabel)
+      validator.validateCounters(consumption.counters)
     }
-    guard !selectsNodes else { return nodeSelection(of: device.json, by: Self.nodeFields) }
+    guard !selectsNodes else { return validateNodeSelection(of: device.json, by: Self.nodeFields) }
     if Self.nodeFields.contains(where: { device.json[$0] != nil }) {
       invalid(nil, device.name, "may select nodes only if the slice has perDeviceNodeSelection")
     }
   }
 
-  private mutating func counters(_ map: JSONObject?) {
+  private mutating func validateCounters(_ map: JSONObject?) {
     let counters = map?.members ?? []
     if counters.isEmpty { required("counters") }
-    for counter in counters { requiredName("counters", counter.name, NameSyntax.validateLabel) }
+    for counter in counters { requireName("counters", counter.name, NameSyntax.validateLabel) }
   }
 
-  private mutating func attribute(_ attribute: JSONObject) {
+  private mutating func validateAttribute(_ attribute: JSONObject) {
     guard ["bool", "int", "string", "version"].count(where: { attribute[$0] != nil }) == 1 else {
       return report(
         .invalid, value: JSONValue.object(attribute).text(), "must have exactly one value")

@@ -3,7 +3,7 @@ import Objects
 
 /// Validates core/v1 ResourceRequirements (ValidateContainerResourceRequirements).
 extension Validator {
-  mutating func resources(_ resources: CoreV1.ResourceRequirements) {
+  mutating func validateResources(_ resources: CoreV1.ResourceRequirements) {
     let limits = resources.limits
     let requests = resources.requests
     guard !limits.isEmpty || !requests.isEmpty else { return }
@@ -11,8 +11,8 @@ extension Validator {
       within(field) { validator in
         for member in amounts.json.members {
           validator.within(key: member.name) { validator in
-            validator.containerResource(member.name)
-            validator.amount(member.value, of: member.name)
+            validator.validateContainerResource(member.name)
+            validator.validateAmount(member.value, of: member.name)
           }
         }
       }
@@ -45,11 +45,13 @@ extension Validator {
 
   /// Validates pod-level `resources`, which must cover those of the containers
   /// (validatePodResources).
-  mutating func podResources(_ podLevel: CoreV1.ResourceRequirements, of spec: CoreV1.PodSpec) {
+  mutating func validatePodResources(
+    _ podLevel: CoreV1.ResourceRequirements, of spec: CoreV1.PodSpec
+  ) {
     if !podLevel.claims.isEmpty {
       forbidden("claims", "claims may not be set for Resources at pod-level")
     }
-    resources(podLevel)
+    validateResources(podLevel)
     for field in ["limits", "requests"] {
       for name in ResourceSums(podLevel.json[field]).names
       where !PodSums.podLevel.contains(name) {
@@ -80,15 +82,15 @@ extension Validator {
   }
 
   /// Validates the resource overhead of a pod's runtime.
-  mutating func overhead(_ field: String, of parent: JSONObject) {
-    quantities(field, of: parent)
+  mutating func validateOverhead(_ field: String, of parent: JSONObject) {
+    validateQuantities(field, of: parent)
     for member in parent[field]?.object?.members ?? [] {
-      within("\(field)[\(member.name.truncated())]") { $0.containerResource(member.name) }
+      within("\(field)[\(member.name.truncated())]") { $0.validateContainerResource(member.name) }
     }
   }
 
   /// Checks the name of a container's resource. Kubernetes prints these names without quotes.
-  mutating func containerResource(_ name: String) {
+  mutating func validateContainerResource(_ name: String) {
     for message in NameSyntax.validateQualifiedName(name) {
       report(.invalid, value: name, message)
     }

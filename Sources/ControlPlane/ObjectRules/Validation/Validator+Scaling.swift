@@ -5,7 +5,7 @@ import Objects
 /// Validates autoscaling/v2 (pkg/apis/autoscaling/validation) and policy/v1
 /// (pkg/apis/policy/validation).
 extension Validator {
-  mutating func horizontalPodAutoscaler(_ object: JSONObject) {
+  mutating func validateHorizontalPodAutoscaler(_ object: JSONObject) {
     let spec = AutoscalingV2.HorizontalPodAutoscaler(object).spec
     let minReplicas = spec.minReplicas
     let maxReplicas = spec.maxReplicas
@@ -18,20 +18,20 @@ extension Validator {
         validator.invalid(
           "maxReplicas", maxReplicas, "must be greater than or equal to `minReplicas`")
       }
-      validator.scaleTarget("scaleTargetRef", spec.scaleTargetRef)
+      validator.validateScaleTarget("scaleTargetRef", spec.scaleTargetRef)
       let version = spec.scaleTargetRef.apiVersion
       if version.split(byte: "/").count != 2, spec.scaleTargetRef.kind != "ReplicationController" {
         validator.invalid("scaleTargetRef.apiVersion", version, "must have the form GROUP/VERSION")
       }
-      validator.metrics(of: spec, toZero: minReplicas == 0)
+      validator.validateMetrics(of: spec, toZero: minReplicas == 0)
       validator.ifObject("behavior", spec.behavior) { validator, behavior in
-        validator.ifObject("scaleUp", behavior.scaleUp) { $0.scalingRules($1) }
-        validator.ifObject("scaleDown", behavior.scaleDown) { $0.scalingRules($1) }
+        validator.ifObject("scaleUp", behavior.scaleUp) { $0.validateScalingRules($1) }
+        validator.ifObject("scaleDown", behavior.scaleDown) { $0.validateScalingRules($1) }
       }
     }
   }
 
-  private mutating func scaleTarget(
+  private mutating func validateScaleTarget(
     _ field: String, _ target: AutoscalingV2.CrossVersionObjectReference
   ) {
     within(field) { validator in
@@ -49,8 +49,10 @@ extension Validator {
     ("Pods", "pods"), ("Resource", "resource"),
   ]
 
-  private mutating func metrics(of spec: AutoscalingV2.HorizontalPodAutoscalerSpec, toZero: Bool) {
-    each("metrics", spec.metrics) { $0.metric($1) }
+  private mutating func validateMetrics(
+    of spec: AutoscalingV2.HorizontalPodAutoscalerSpec, toZero: Bool
+  ) {
+    forEach("metrics", spec.metrics) { $0.validateMetric($1) }
     let types = spec.metrics.map(\.type)
     if toZero, !types.contains("Object"), !types.contains("External") {
       forbidden(
@@ -59,7 +61,7 @@ extension Validator {
     }
   }
 
-  private mutating func metric(_ metric: AutoscalingV2.MetricSpec) {
+  private mutating func validateMetric(_ metric: AutoscalingV2.MetricSpec) {
     let type = metric.type
     if type.isEmpty { required("type", "must specify a metric source type") }
     let known = Self.sources.map(\.type)
@@ -70,7 +72,7 @@ extension Validator {
     }
     let present = Self.sources.filter { metric.json[$0.field]?.object != nil }
     if present.count == 1, let source = metric.json[present[0].field]?.object {
-      within(present[0].field) { $0.metricSource(source, present[0].type) }
+      within(present[0].field) { $0.validateMetricSource(source, present[0].type) }
     }
     let expected = Self.sources.first { $0.type == type }
     if let expected, metric.json[expected.field]?.object == nil {
@@ -82,7 +84,7 @@ extension Validator {
     }
   }
 
-  private mutating func metricSource(_ source: JSONObject, _ type: String) {
+  private mutating func validateMetricSource(_ source: JSONObject, _ type: String) {
     // All sources have a target, and those with a metric have it in the same field.
     let objectSource = AutoscalingV2.ObjectMetricSource(source)
     let target = objectSource.target
@@ -94,7 +96,7 @@ extension Validator {
       if type == "ContainerResource", resource.container.isEmpty {
         required("container", "must specify a container")
       }
-      metricTarget(target)
+      validateMetricTarget(target)
       switch (target.averageUtilization != nil, average != nil) {
       case (true, true):
         forbidden(
@@ -106,21 +108,21 @@ extension Validator {
       case (true, false), (false, true): break
       }
     case "Object":
-      scaleTarget("describedObject", objectSource.describedObject)
-      metricName(objectSource.metric.name)
-      metricTarget(target)
+      validateScaleTarget("describedObject", objectSource.describedObject)
+      validateMetricName(objectSource.metric.name)
+      validateMetricTarget(target)
       if !hasValue, average == nil {
         required("target.averageValue", "must set either a target value or averageValue")
       }
     case "Pods":
-      metricName(objectSource.metric.name)
-      metricTarget(target)
+      validateMetricName(objectSource.metric.name)
+      validateMetricTarget(target)
       if average == nil || average?.isZero == true || average?.isNegative == true {
         required("target.averageValue", "must specify a positive target averageValue")
       }
     default:
-      metricName(objectSource.metric.name)
-      metricTarget(target)
+      validateMetricName(objectSource.metric.name)
+      validateMetricTarget(target)
       switch (hasValue, average != nil) {
       case (true, true):
         forbidden(
@@ -135,12 +137,12 @@ extension Validator {
     }
   }
 
-  private mutating func metricName(_ name: String) {
+  private mutating func validateMetricName(_ name: String) {
     if name.isEmpty { required("metric.name", "must specify a metric name") }
     invalid("metric.name", name, NameSyntax.validatePathSegment(name))
   }
 
-  private mutating func metricTarget(_ target: AutoscalingV2.MetricTarget) {
+  private mutating func validateMetricTarget(_ target: AutoscalingV2.MetricTarget) {
     within("target") { validator in
       let type = target.type
       if type.isEmpty { validator.required("type", "must specify a metric target type") }
@@ -163,7 +165,7 @@ extension Validator {
   private static let stabilizationSecondsMax: Int64 = 3600
   private static let periodSecondsMax: Int64 = 1800
 
-  private mutating func scalingRules(_ rules: AutoscalingV2.HPAScalingRules) {
+  private mutating func validateScalingRules(_ rules: AutoscalingV2.HPAScalingRules) {
     if let window = rules.stabilizationWindowSeconds {
       if window < 0 {
         invalid(
@@ -175,9 +177,9 @@ extension Validator {
           "must be less than or equal to \(Self.stabilizationSecondsMax)")
       }
     }
-    oneOf(["Disabled", "Max", "Min"], "selectPolicy", rules.selectPolicy)
+    validateOneOf(["Disabled", "Max", "Min"], "selectPolicy", rules.selectPolicy)
     if rules.policies.isEmpty { required("policies", "must specify at least one Policy") }
-    each("policies", rules.policies) { validator, policy in
+    forEach("policies", rules.policies) { validator, policy in
       if policy.type != "Pods", policy.type != "Percent" {
         validator.unsupported("type", policy.type, ["Percent", "Pods"])
       }
@@ -194,7 +196,7 @@ extension Validator {
 
   // MARK: - PodDisruptionBudget
 
-  mutating func podDisruptionBudget(_ object: JSONObject) {
+  mutating func validatePodDisruptionBudget(_ object: JSONObject) {
     let spec = PolicyV1.PodDisruptionBudget(object).spec
     if spec.minAvailable != nil, spec.maxUnavailable != nil {
       report(
@@ -206,19 +208,19 @@ extension Validator {
       for case (let field, let bound?) in [
         ("minAvailable", spec.minAvailable), ("maxUnavailable", spec.maxUnavailable),
       ] {
-        let value = validator.countOrPercent(field, bound)
-        validator.atMost100Percent(field, value)
+        let value = validator.validateCountOrPercent(field, bound)
+        validator.validateAtMost100Percent(field, value)
       }
-      validator.ifObject("selector", spec.selector) { $0.labelSelector($1) }
-      validator.oneOf(
+      validator.ifObject("selector", spec.selector) { $0.validateLabelSelector($1) }
+      validator.validateOneOf(
         ["AlwaysAllow", "IfHealthyBudget"], "unhealthyPodEvictionPolicy",
         spec.unhealthyPodEvictionPolicy)
     }
   }
 
-  mutating func disruptionStatus(_ status: JSONObject) {
+  mutating func validateDisruptionStatus(_ status: JSONObject) {
     for field in ["disruptionsAllowed", "currentHealthy", "desiredHealthy", "expectedPods"] {
-      nonnegative(field, of: status)
+      validateNonnegative(field, of: status)
     }
   }
 }

@@ -7,18 +7,18 @@ extension Validator {
   static let valuesForbiddenMessage =
     "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"
 
-  mutating func labelSelector(_ selector: MetaV1.LabelSelector) {
-    labels("matchLabels", selector.matchLabels)
-    each("matchExpressions", selector.matchExpressions) { validator, requirement in
-      validator.selectorOperator(of: requirement)
-      validator.labelName("key", requirement.key)
-      validator.each("values", requirement.values) {
+  mutating func validateLabelSelector(_ selector: MetaV1.LabelSelector) {
+    validateLabels("matchLabels", selector.matchLabels)
+    forEach("matchExpressions", selector.matchExpressions) { validator, requirement in
+      validator.validateSelectorOperator(of: requirement)
+      validator.validateLabelName("key", requirement.key)
+      validator.forEach("values", requirement.values) {
         $0.invalid(nil, $1, NameSyntax.validateLabelValue($1))
       }
     }
   }
 
-  mutating func selectorOperator(of requirement: MetaV1.LabelSelectorRequirement) {
+  mutating func validateSelectorOperator(of requirement: MetaV1.LabelSelectorRequirement) {
     let values = requirement.values
     switch requirement.operator {
     case "In", "NotIn": if values.isEmpty { required("values", Self.valuesRequiredMessage) }
@@ -28,21 +28,21 @@ extension Validator {
     }
   }
 
-  mutating func labelName(_ field: String, _ name: String) {
+  mutating func validateLabelName(_ field: String, _ name: String) {
     invalid(field, name, NameSyntax.validateQualifiedName(name))
   }
 
-  mutating func affinity(_ affinity: CoreV1.Affinity) {
+  mutating func validateAffinity(_ affinity: CoreV1.Affinity) {
     let required = "requiredDuringSchedulingIgnoredDuringExecution"
     let preferred = "preferredDuringSchedulingIgnoredDuringExecution"
     ifObject("nodeAffinity", affinity.nodeAffinity) { validator, affinity in
       validator.ifObject(required, affinity.requiredDuringSchedulingIgnoredDuringExecution) {
-        $0.nodeSelector($1)
+        $0.validateNodeSelector($1)
       }
-      validator.each(preferred, affinity.preferredDuringSchedulingIgnoredDuringExecution) {
+      validator.forEach(preferred, affinity.preferredDuringSchedulingIgnoredDuringExecution) {
         validator, term in
-        validator.weight(term.weight)
-        validator.within("preference") { $0.nodeSelectorTerm(term.preference) }
+        validator.validateWeight(term.weight)
+        validator.within("preference") { $0.validateNodeSelectorTerm(term.preference) }
       }
     }
     // Both types have the same fields.
@@ -51,35 +51,37 @@ extension Validator {
       ("podAffinity", affinity.podAffinity), ("podAntiAffinity", antiAffinity),
     ] {
       ifObject(field, affinity) { validator, affinity in
-        validator.each(required, affinity.requiredDuringSchedulingIgnoredDuringExecution) {
-          $0.podAffinityTerm($1)
+        validator.forEach(required, affinity.requiredDuringSchedulingIgnoredDuringExecution) {
+          $0.validatePodAffinityTerm($1)
         }
-        validator.each(preferred, affinity.preferredDuringSchedulingIgnoredDuringExecution) {
+        validator.forEach(preferred, affinity.preferredDuringSchedulingIgnoredDuringExecution) {
           validator, term in
-          validator.weight(term.weight)
-          validator.ifObject("podAffinityTerm", of: term.json) { $0.podAffinityTerm(.init($1)) }
+          validator.validateWeight(term.weight)
+          validator.ifObject("podAffinityTerm", of: term.json) {
+            $0.validatePodAffinityTerm(.init($1))
+          }
         }
       }
     }
   }
 
-  private mutating func weight(_ weight: Int64) {
+  private mutating func validateWeight(_ weight: Int64) {
     if !(1...100).contains(weight) { invalid("weight", weight, "must be in the range 1-100") }
   }
 
-  mutating func nodeSelector(_ selector: CoreV1.NodeSelector) {
+  mutating func validateNodeSelector(_ selector: CoreV1.NodeSelector) {
     if selector.nodeSelectorTerms.isEmpty {
       required("nodeSelectorTerms", "must have at least one node selector term")
     }
-    each("nodeSelectorTerms", selector.nodeSelectorTerms) { $0.nodeSelectorTerm($1) }
+    forEach("nodeSelectorTerms", selector.nodeSelectorTerms) { $0.validateNodeSelectorTerm($1) }
   }
 
-  private mutating func nodeSelectorTerm(_ term: CoreV1.NodeSelectorTerm) {
-    each("matchExpressions", term.matchExpressions) { validator, requirement in
-      validator.nodeRequirement(requirement)
-      validator.labelName("key", requirement.key)
+  private mutating func validateNodeSelectorTerm(_ term: CoreV1.NodeSelectorTerm) {
+    forEach("matchExpressions", term.matchExpressions) { validator, requirement in
+      validator.validateNodeRequirement(requirement)
+      validator.validateLabelName("key", requirement.key)
     }
-    each("matchFields", term.matchFields) { validator, requirement in
+    forEach("matchFields", term.matchFields) { validator, requirement in
       if requirement.values.count != 1 {
         validator.required(
           "values",
@@ -92,9 +94,9 @@ extension Validator {
     }
   }
 
-  private mutating func nodeRequirement(_ requirement: CoreV1.NodeSelectorRequirement) {
+  private mutating func validateNodeRequirement(_ requirement: CoreV1.NodeSelectorRequirement) {
     guard requirement.operator == "Gt" || requirement.operator == "Lt" else {
-      return selectorOperator(of: .init(requirement.json))
+      return validateSelectorOperator(of: .init(requirement.json))
     }
     if requirement.values.count != 1 {
       required("values", "must be specified single value when `operator` is 'Lt' or 'Gt'")
@@ -102,35 +104,35 @@ extension Validator {
   }
 
   /// Checks a list of label keys whose values, taken from the pod, extend `labelSelector`.
-  private mutating func labelKeys(
+  private mutating func validateLabelKeys(
     _ field: String, _ keys: [String], extending selector: MetaV1.LabelSelector?
   ) {
     if !keys.isEmpty, selector == nil { forbidden(field, "needs a labelSelector") }
-    each(field, keys) { $0.invalid(nil, $1, NameSyntax.validateQualifiedName($1)) }
+    forEach(field, keys) { $0.invalid(nil, $1, NameSyntax.validateQualifiedName($1)) }
   }
 
-  private mutating func podAffinityTerm(_ term: CoreV1.PodAffinityTerm) {
-    ifObject("labelSelector", term.labelSelector) { $0.labelSelector($1) }
-    ifObject("namespaceSelector", term.namespaceSelector) { $0.labelSelector($1) }
-    labelKeys("matchLabelKeys", term.matchLabelKeys, extending: term.labelSelector)
-    labelKeys("mismatchLabelKeys", term.mismatchLabelKeys, extending: term.labelSelector)
+  private mutating func validatePodAffinityTerm(_ term: CoreV1.PodAffinityTerm) {
+    ifObject("labelSelector", term.labelSelector) { $0.validateLabelSelector($1) }
+    ifObject("namespaceSelector", term.namespaceSelector) { $0.validateLabelSelector($1) }
+    validateLabelKeys("matchLabelKeys", term.matchLabelKeys, extending: term.labelSelector)
+    validateLabelKeys("mismatchLabelKeys", term.mismatchLabelKeys, extending: term.labelSelector)
     // These errors have the path of the field, not of the element.
     for namespace in term.namespaces {
       invalid("namespace", namespace, NameSyntax.validateLabel(namespace))
     }
     if term.topologyKey.isEmpty { required("topologyKey", "can not be empty") }
-    labelName("topologyKey", term.topologyKey)
+    validateLabelName("topologyKey", term.topologyKey)
   }
 
-  mutating func topologySpread(_ spec: CoreV1.PodSpec) {
+  mutating func validateTopologySpread(_ spec: CoreV1.PodSpec) {
     var seen: Set<[String]> = []
-    each("topologySpreadConstraints", spec.topologySpreadConstraints) { validator, constraint in
+    forEach("topologySpreadConstraints", spec.topologySpreadConstraints) { validator, constraint in
       let skew = constraint.maxSkew
       if skew <= 0 { validator.invalid("maxSkew", skew, "must be greater than zero") }
       if constraint.topologyKey.isEmpty {
         validator.required("topologyKey", "can not be empty")
       } else {
-        validator.labelName("topologyKey", constraint.topologyKey)
+        validator.validateLabelName("topologyKey", constraint.topologyKey)
       }
       let unsatisfiable = constraint.whenUnsatisfiable
       let supported = ["DoNotSchedule", "ScheduleAnyway"]
@@ -149,21 +151,22 @@ extension Validator {
             "can only use minDomains if whenUnsatisfiable=DoNotSchedule, not \(unsatisfiable)")
         }
       }
-      validator.ifObject("labelSelector", constraint.labelSelector) { $0.labelSelector($1) }
-      validator.labelKeys(
+      validator.ifObject("labelSelector", constraint.labelSelector) { $0.validateLabelSelector($1) }
+      validator.validateLabelKeys(
         "matchLabelKeys", constraint.matchLabelKeys, extending: constraint.labelSelector)
-      validator.oneOf(["Honor", "Ignore"], "nodeAffinityPolicy", constraint.nodeAffinityPolicy)
-      validator.oneOf(["Honor", "Ignore"], "nodeTaintsPolicy", constraint.nodeTaintsPolicy)
+      validator.validateOneOf(
+        ["Honor", "Ignore"], "nodeAffinityPolicy", constraint.nodeAffinityPolicy)
+      validator.validateOneOf(["Honor", "Ignore"], "nodeTaintsPolicy", constraint.nodeTaintsPolicy)
     }
   }
 
   static let taintEffects = ["NoSchedule", "PreferNoSchedule", "NoExecute"]
 
-  mutating func tolerations(_ tolerations: [CoreV1.Toleration]) {
-    each("tolerations", tolerations) { validator, toleration in
+  mutating func validateTolerations(_ tolerations: [CoreV1.Toleration]) {
+    forEach("tolerations", tolerations) { validator, toleration in
       let (key, operation) = (toleration.key, toleration.operator)
       let (value, effect) = (toleration.value, toleration.effect)
-      if !key.isEmpty { validator.labelName("key", key) }
+      if !key.isEmpty { validator.validateLabelName("key", key) }
       if key.isEmpty, operation != "Exists" {
         validator.invalid(
           "operator", operation,

@@ -3,7 +3,7 @@ import Objects
 
 /// Validates APIService and RuntimeClass.
 extension Validator {
-  mutating func apiService(_ object: JSONObject) {
+  mutating func validateAPIService(_ object: JSONObject) {
     let spec = APIRegistrationV1.APIService(object).spec
     let name = APIRegistrationV1.APIService(object).metadata.name
     let expected = "\(spec.version).\(spec.group)"
@@ -11,7 +11,7 @@ extension Validator {
       invalid("metadata.name", name, "must be `spec.version+\".\"+spec.group`: \"\(expected)\"")
     }
     within("spec") { validator in
-      validator.requiredName("version", spec.version, NameSyntax.validateServiceName)
+      validator.requireName("version", spec.version, NameSyntax.validateServiceName)
       let minimum = spec.groupPriorityMinimum
       if !(1...20_000).contains(minimum) {
         validator.invalid("groupPriorityMinimum", minimum, "must be positive and less than 20000")
@@ -28,23 +28,23 @@ extension Validator {
         validator.forbidden("insecureSkipTLSVerify", "may not be set together with caBundle")
       }
       validator.ifObject("service", spec.service) { validator, service in
-        validator.requiredTexts(["namespace", "name"], of: service.json)
-        validator.portNumber("port", service.port ?? 443)
+        validator.requireStrings(["namespace", "name"], of: service.json)
+        validator.validatePortNumber("port", service.port ?? 443)
       }
     }
   }
 
-  mutating func runtimeClass(_ object: JSONObject) {
+  mutating func validateRuntimeClass(_ object: JSONObject) {
     let runtime = NodeV1.RuntimeClass(object)
     invalid("handler", runtime.handler, NameSyntax.validatePlainLabel(runtime.handler))
-    ifObject("overhead", runtime.overhead) { $0.overhead("podFixed", of: $1.json) }
+    ifObject("overhead", runtime.overhead) { $0.validateOverhead("podFixed", of: $1.json) }
     ifObject("scheduling", runtime.scheduling) { validator, scheduling in
-      validator.labels("nodeSelector", scheduling.nodeSelector)
-      validator.tolerations(scheduling.tolerations)
+      validator.validateLabels("nodeSelector", scheduling.nodeSelector)
+      validator.validateTolerations(scheduling.tolerations)
     }
   }
 
-  mutating func runtimeClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    immutable("handler", of: object, replacing: old)
+  mutating func validateRuntimeClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
+    validateImmutable("handler", of: object, replacing: old)
   }
 }

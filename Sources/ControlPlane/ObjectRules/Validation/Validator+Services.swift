@@ -8,24 +8,24 @@ extension Validator {
   private static let onlyLoadBalancers = "may only be used when `type` is 'LoadBalancer'"
   private static let policies = ["Cluster", "Local"]
 
-  mutating func service(_ object: JSONObject) {
+  mutating func validateService(_ object: JSONObject) {
     let spec = ServiceSpecFields(CoreV1.Service(object).spec.json)
     within("spec") { validator in
-      validator.serviceType(spec)
-      validator.servicePorts(spec)
-      validator.labels("selector", spec.fields.selector)
-      validator.sessionAffinity(spec)
-      validator.clusterAddresses(spec)
-      validator.externalAddresses(spec)
-      validator.oneOf(
+      validator.validateServiceType(spec)
+      validator.validateServicePorts(spec)
+      validator.validateLabels("selector", spec.fields.selector)
+      validator.validateSessionAffinity(spec)
+      validator.validateClusterIPs(spec)
+      validator.validateExternalIPs(spec)
+      validator.validateOneOf(
         ["ClusterIP", "ExternalName", "LoadBalancer", "NodePort"], "type", of: spec.json)
-      validator.nodePorts(spec)
-      validator.loadBalancing(spec)
-      validator.trafficPolicies(spec)
+      validator.validateNodePorts(spec)
+      validator.validateLoadBalancing(spec)
+      validator.validateTrafficPolicies(spec)
     }
   }
 
-  private mutating func serviceType(_ spec: ServiceSpecFields) {
+  private mutating func validateServiceType(_ spec: ServiceSpecFields) {
     if spec.ports.isEmpty, !spec.isHeadless, spec.type != "ExternalName" { required("ports") }
     switch spec.type {
     case "LoadBalancer", "NodePort":
@@ -52,20 +52,20 @@ extension Validator {
     }
   }
 
-  private mutating func servicePorts(_ spec: ServiceSpecFields) {
+  private mutating func validateServicePorts(_ spec: ServiceSpecFields) {
     var names: Set<String> = []
     var seen: Set<String> = []
-    each("ports", spec.fields.ports) { validator, port in
+    forEach("ports", spec.fields.ports) { validator, port in
       if port.name.isEmpty {
         if spec.ports.count > 1 { validator.required("name") }
       } else {
         validator.invalid("name", port.name, NameSyntax.validatePlainLabel(port.name))
         if !names.insert(port.name).inserted { validator.duplicate("name", port.name) }
       }
-      validator.portNumber("port", port.port)
-      validator.requiredOneOf(Self.protocols, "protocol", port.protocol)
-      validator.portNumberOrName("targetPort", port.targetPort)
-      validator.qualifiedName("appProtocol", port.appProtocol)
+      validator.validatePortNumber("port", port.port)
+      validator.requireOneOf(Self.protocols, "protocol", port.protocol)
+      validator.validatePortNumberOrName("targetPort", port.targetPort)
+      validator.validateQualifiedName("appProtocol", port.appProtocol)
       let pair = "\(port.protocol) \(port.port)"
       if !seen.insert(pair).inserted {
         validator.report(.duplicate, value: GoText.structure("core.ServicePort", port.value))
@@ -74,20 +74,20 @@ extension Validator {
   }
 
   /// Validates a port number or name. A missing port counts as 0.
-  mutating func portNumberOrName(_ field: String, _ port: IntOrString?) {
+  mutating func validatePortNumberOrName(_ field: String, _ port: IntOrString?) {
     switch port ?? .int(0) {
-    case .int(let number): portNumber(field, Int64(number))
+    case .int(let number): validatePortNumber(field, Int64(number))
     case .string(let text): invalid(field, text, NameSyntax.validatePortName(text))
     }
   }
 
-  mutating func qualifiedName(_ field: String, _ name: String?) {
+  mutating func validateQualifiedName(_ field: String, _ name: String?) {
     guard let name else { return }
     invalid(field, name, NameSyntax.validateQualifiedName(name))
   }
 
-  private mutating func sessionAffinity(_ spec: ServiceSpecFields) {
-    requiredOneOf(["ClientIP", "None"], "sessionAffinity", spec.fields.sessionAffinity)
+  private mutating func validateSessionAffinity(_ spec: ServiceSpecFields) {
+    requireOneOf(["ClientIP", "None"], "sessionAffinity", spec.fields.sessionAffinity)
     guard spec.fields.sessionAffinity == "ClientIP" else { return }
     let detail = "when session affinity type is ClientIP"
     guard let client = spec.fields.sessionAffinityConfig?.clientIP else {
@@ -103,20 +103,20 @@ extension Validator {
     }
   }
 
-  private mutating func externalAddresses(_ spec: ServiceSpecFields) {
-    each("externalIPs", spec.fields.externalIPs) { validator, address in
-      if !AddressSyntax.isAddress(address) { return validator.invalidAddress(address) }
-      validator.nonSpecialAddress(address)
+  private mutating func validateExternalIPs(_ spec: ServiceSpecFields) {
+    forEach("externalIPs", spec.fields.externalIPs) { validator, address in
+      if !AddressSyntax.isAddress(address) { return validator.reportInvalidAddress(address) }
+      validator.validateNonSpecialAddress(address)
     }
   }
 
-  mutating func invalidAddress(_ text: String, _ field: String? = nil) {
+  mutating func reportInvalidAddress(_ text: String, _ field: String? = nil) {
     invalid(field, text, AddressSyntax.invalidAddressMessage)
   }
 
   /// Rejects addresses whose meaning depends on the host (ValidateNonSpecialIP). An endpoint on a
   /// node may use loopback, because nodes that share a host are reached through it.
-  mutating func nonSpecialAddress(
+  mutating func validateNonSpecialAddress(
     _ text: String, _ field: String? = nil, isOnNode: Bool = false
   ) {
     guard let address = AddressLiteral(text) else {
@@ -135,9 +135,9 @@ extension Validator {
     }
   }
 
-  private mutating func nodePorts(_ spec: ServiceSpecFields) {
+  private mutating func validateNodePorts(_ spec: ServiceSpecFields) {
     var seen: Set<String> = []
-    each("ports", spec.fields.ports) { validator, port in
+    forEach("ports", spec.fields.ports) { validator, port in
       let number = port.nodePort
       guard number != 0 else { return }
       if spec.type == "ClusterIP" {
@@ -149,7 +149,7 @@ extension Validator {
     }
   }
 
-  private mutating func loadBalancing(_ spec: ServiceSpecFields) {
+  private mutating func validateLoadBalancing(_ spec: ServiceSpecFields) {
     let isBalanced = spec.type == "LoadBalancer"
     // Kubernetes capitalizes this field name in errors.
     let ranges = "LoadBalancerSourceRanges"
@@ -157,31 +157,33 @@ extension Validator {
     if !networks.isEmpty, !isBalanced { forbidden(ranges, Self.onlyLoadBalancers) }
     for (position, network) in networks.enumerated() {
       let trimmed = network.trimmingSpaces
-      if !AddressSyntax.isNetwork(trimmed) { invalidNetwork(trimmed, "\(ranges)[\(position)]") }
+      if !AddressSyntax.isNetwork(trimmed) {
+        reportInvalidNetwork(trimmed, "\(ranges)[\(position)]")
+      }
     }
     if spec.fields.allocateLoadBalancerNodePorts != nil, !isBalanced {
       forbidden("allocateLoadBalancerNodePorts", Self.onlyLoadBalancers)
     }
-    loadBalancerClass(spec)
+    validateLoadBalancerClass(spec)
   }
 
-  mutating func invalidNetwork(_ text: String, _ field: String? = nil) {
+  mutating func reportInvalidNetwork(_ text: String, _ field: String? = nil) {
     invalid(field, text, AddressSyntax.invalidNetworkMessage)
   }
 
-  private mutating func loadBalancerClass(_ spec: ServiceSpecFields) {
+  private mutating func validateLoadBalancerClass(_ spec: ServiceSpecFields) {
     guard let name = spec.fields.loadBalancerClass else { return }
     if spec.type == "LoadBalancer" {
-      qualifiedName("loadBalancerClass", name)
+      validateQualifiedName("loadBalancerClass", name)
     } else {
       forbidden("loadBalancerClass", Self.onlyLoadBalancers)
     }
   }
 
-  private mutating func trafficPolicies(_ spec: ServiceSpecFields) {
+  private mutating func validateTrafficPolicies(_ spec: ServiceSpecFields) {
     let external = spec.fields.externalTrafficPolicy
     if spec.isExternallyAccessible {
-      requiredOneOf(Self.policies, "externalTrafficPolicy", external)
+      requireOneOf(Self.policies, "externalTrafficPolicy", external)
     } else if !external.isEmpty {
       invalid(
         "externalTrafficPolicy", external,
@@ -190,26 +192,26 @@ extension Validator {
     let port = spec.fields.healthCheckNodePort
     if port != 0 {
       if spec.needsHealthPort {
-        portNumber("healthCheckNodePort", port)
+        validatePortNumber("healthCheckNodePort", port)
       } else {
         invalid(
           "healthCheckNodePort", port,
           "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'")
       }
     }
-    oneOf(Self.policies, "internalTrafficPolicy", spec.fields.internalTrafficPolicy)
-    oneOf(
+    validateOneOf(Self.policies, "internalTrafficPolicy", spec.fields.internalTrafficPolicy)
+    validateOneOf(
       ["PreferClose", "PreferSameNode", "PreferSameZone"], "trafficDistribution",
       spec.fields.trafficDistribution)
   }
 
   // MARK: - Updates
 
-  mutating func serviceUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateServiceUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let spec = ServiceSpecFields(CoreV1.Service(object).spec.json)
     let before = ServiceSpecFields(CoreV1.Service(old).spec.json)
     within("spec") { validator in
-      validator.changedAddresses(spec, replacing: before)
+      validator.validateClusterIPsUpdate(spec, replacing: before)
       if spec.type == "LoadBalancer", before.type == "LoadBalancer",
         spec.fields.loadBalancerClass != before.fields.loadBalancerClass
       {
@@ -218,11 +220,11 @@ extension Validator {
           "may not change once set")
       }
       // Kubernetes validates this twice for an update.
-      validator.loadBalancerClass(spec)
+      validator.validateLoadBalancerClass(spec)
     }
   }
 
-  private mutating func changedAddresses(
+  private mutating func validateClusterIPsUpdate(
     _ spec: ServiceSpecFields, replacing before: ServiceSpecFields
   ) {
     guard spec.type != "ExternalName", before.type != "ExternalName",

@@ -8,7 +8,7 @@ extension Validator {
     "ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod",
   ]
 
-  private mutating func accessModes(_ modes: [String], _ missingMessage: String) {
+  private mutating func validateAccessModes(_ modes: [String], _ missingMessage: String) {
     if modes.isEmpty { required("accessModes", missingMessage) }
     for mode in modes where !Self.accessModes.contains(mode) {
       unsupported("accessModes", mode, Self.accessModes)
@@ -18,37 +18,37 @@ extension Validator {
     }
   }
 
-  private mutating func className(_ name: String) {
-    if !name.isEmpty { subdomain("storageClassName", name) }
+  private mutating func validateClassName(_ name: String) {
+    if !name.isEmpty { validateSubdomain("storageClassName", name) }
   }
 
   // MARK: - PersistentVolumeClaim
 
-  mutating func persistentVolumeClaim(_ object: JSONObject) {
+  mutating func validatePersistentVolumeClaim(_ object: JSONObject) {
     let spec = CoreV1.PersistentVolumeClaim(object).spec
-    within("spec") { $0.claimSpec(spec) }
+    within("spec") { $0.validateClaimSpec(spec) }
   }
 
-  mutating func claimSpec(_ spec: CoreV1.PersistentVolumeClaimSpec) {
-    accessModes(spec.accessModes, "at least 1 access mode is required")
-    ifObject("selector", spec.selector) { $0.labelSelector($1) }
+  mutating func validateClaimSpec(_ spec: CoreV1.PersistentVolumeClaimSpec) {
+    validateAccessModes(spec.accessModes, "at least 1 access mode is required")
+    ifObject("selector", spec.selector) { $0.validateLabelSelector($1) }
     if let storage = spec.resources.requests["storage"] {
-      positive("resources[storage]", storage)
+      validatePositive("resources[storage]", storage)
     } else {
       required("resources[storage]")
     }
-    className(spec.storageClassName ?? "")
-    oneOf(["Block", "Filesystem"], "volumeMode", spec.volumeMode)
+    validateClassName(spec.storageClassName ?? "")
+    validateOneOf(["Block", "Filesystem"], "volumeMode", spec.volumeMode)
     if spec.volumeAttributesClassName != "" {
-      subdomain("volumeAttributesClassName", spec.volumeAttributesClassName)
+      validateSubdomain("volumeAttributesClassName", spec.volumeAttributesClassName)
     }
     for field in ["dataSource", "dataSourceRef"] {
       ifObject(field, of: spec.json) { validator, source in
         guard (source["apiGroup"]?.string ?? "").isEmpty else {
-          return validator.typedReference(source)
+          return validator.validateTypedReference(source)
         }
-        validator.requiredOneOf(["PersistentVolumeClaim"], "kind", of: source)
-        validator.requiredTexts(["name"], of: source)
+        validator.requireOneOf(["PersistentVolumeClaim"], "kind", of: source)
+        validator.requireStrings(["name"], of: source)
       }
     }
     if let source = spec.dataSource, let reference = spec.dataSourceRef,
@@ -58,7 +58,7 @@ extension Validator {
     }
   }
 
-  private mutating func positive(_ field: String?, _ quantity: Quantity) {
+  private mutating func validatePositive(_ field: String?, _ quantity: Quantity) {
     guard quantity.isZero || quantity.isNegative else { return }
     invalid(field, quantity.description, "must be greater than zero")
   }
@@ -68,11 +68,11 @@ extension Validator {
     bound claims
     """
 
-  mutating func claimUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateClaimUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let (claim, former) = (CoreV1.PersistentVolumeClaim(object), CoreV1.PersistentVolumeClaim(old))
     var spec = claim.spec
     let before = former.spec
-    claimClassUpdate(claim, replacing: former)
+    validateClaimClassUpdate(claim, replacing: former)
     guard spec != before else { return }
     if before.volumeName.isEmpty { spec.json["volumeName"] = before.json["volumeName"] }
     if claim.status.phase == "Bound" {
@@ -103,7 +103,7 @@ extension Validator {
 
   /// Quotas count a claim under the class in its beta annotation, so the annotation may only move
   /// to the spec.
-  private mutating func claimClassUpdate(
+  private mutating func validateClaimClassUpdate(
     _ claim: CoreV1.PersistentVolumeClaim, replacing old: CoreV1.PersistentVolumeClaim
   ) {
     let name = "volume.beta.kubernetes.io/storage-class"
@@ -121,33 +121,36 @@ extension Validator {
     "photonPersistentDisk", "portworxVolume", "azureDisk", "scaleIO", "local", "storageos", "csi",
   ]
 
-  mutating func persistentVolume(_ object: JSONObject) {
+  mutating func validatePersistentVolume(_ object: JSONObject) {
     let spec = CoreV1.PersistentVolume(object).spec
     within("spec") { validator in
-      validator.accessModes(spec.accessModes, "")
-      validator.capacity(of: spec)
+      validator.validateAccessModes(spec.accessModes, "")
+      validator.validateCapacity(of: spec)
       let policy = spec.persistentVolumeReclaimPolicy
       if !policy.isEmpty {
-        validator.oneOf(["Delete", "Recycle", "Retain"], "persistentVolumeReclaimPolicy", policy)
+        validator.validateOneOf(
+          ["Delete", "Recycle", "Retain"], "persistentVolumeReclaimPolicy", policy)
       }
-      validator.volumeSource(of: spec)
+      validator.validateVolumeSource(of: spec)
       if policy == "Recycle", spec.hostPath?.path == "/" {
         validator.forbidden(
           "persistentVolumeReclaimPolicy", "may not be 'recycle' for a hostPath mount of '/'")
       }
-      validator.className(spec.storageClassName)
-      validator.subdomain("volumeAttributesClassName", spec.volumeAttributesClassName)
+      validator.validateClassName(spec.storageClassName)
+      validator.validateSubdomain("volumeAttributesClassName", spec.volumeAttributesClassName)
       if spec.volumeAttributesClassName != nil, spec.csi == nil {
         validator.required("csi", "volumeAttributesClassName needs a CSI volume")
       }
       if let affinity = spec.nodeAffinity {
-        validator.within("nodeAffinity.required") { $0.nodeSelector(affinity.required ?? .empty) }
+        validator.within("nodeAffinity.required") {
+          $0.validateNodeSelector(affinity.required ?? .empty)
+        }
       }
-      validator.oneOf(["Block", "Filesystem"], "volumeMode", spec.volumeMode)
+      validator.validateOneOf(["Block", "Filesystem"], "volumeMode", spec.volumeMode)
     }
   }
 
-  private mutating func capacity(of spec: CoreV1.PersistentVolumeSpec) {
+  private mutating func validateCapacity(of spec: CoreV1.PersistentVolumeSpec) {
     let capacity = spec.capacity
     if capacity.isEmpty { required("capacity") }
     if capacity["storage"] == nil || capacity.json.members.count > 1 {
@@ -157,12 +160,12 @@ extension Validator {
     }
     within("capacity") { validator in
       for (name, quantity) in capacity.entries {
-        validator.within(key: name) { $0.positive(nil, quantity) }
+        validator.within(key: name) { $0.validatePositive(nil, quantity) }
       }
     }
   }
 
-  private mutating func volumeSource(of spec: CoreV1.PersistentVolumeSpec) {
+  private mutating func validateVolumeSource(of spec: CoreV1.PersistentVolumeSpec) {
     var count = 0
     for field in Self.volumeSources {
       guard let source = spec.json[field]?.object else { continue }
@@ -174,26 +177,26 @@ extension Validator {
       if field == "local", spec.nodeAffinity?.required == nil {
         required("nodeAffinity", "Local volume requires node affinity")
       }
-      within(field) { $0.persistentSource(field, source) }
+      within(field) { $0.validatePersistentSource(field, source) }
     }
     if count == 0 { required(nil, "must specify a volume type") }
   }
 
-  private mutating func persistentSource(_ field: String, _ source: JSONObject) {
+  private mutating func validatePersistentSource(_ field: String, _ source: JSONObject) {
     switch field {
-    case "hostPath", "nfs": volumeSource(field, source)
+    case "hostPath", "nfs": validateVolumeSource(field, source)
     case "local":
       let path = CoreV1.LocalVolumeSource(source).path
-      if path.isEmpty { required("path") } else { noBacksteps("path", path) }
+      if path.isEmpty { required("path") } else { validateNoBacksteps("path", path) }
     case "csi":
       let csi = CoreV1.CSIPersistentVolumeSource(source)
-      driverName("driver", csi.driver)
+      validateDriverName("driver", csi.driver)
       if csi.volumeHandle.isEmpty { required("volumeHandle") }
       for member in source.members where member.name.hasSuffix(bytes: "SecretRef") {
         ifObject(member.name, of: source) { validator, secret in
-          validator.requiredTexts(["name"], of: secret)
-          validator.subdomain("name", secret["name"]?.string)
-          validator.requiredName(
+          validator.requireStrings(["name"], of: secret)
+          validator.validateSubdomain("name", secret["name"]?.string)
+          validator.requireName(
             "namespace", CoreV1.SecretReference(secret).namespace, NameSyntax.validateLabel)
         }
       }
@@ -201,7 +204,7 @@ extension Validator {
     }
   }
 
-  mutating func driverName(_ field: String?, _ name: String) {
+  mutating func validateDriverName(_ field: String?, _ name: String) {
     if name.isEmpty { required(field) }
     if name.utf8.count > 63 {
       report(.tooLong, field, "may not be more than 63 bytes")
@@ -211,7 +214,7 @@ extension Validator {
     }
   }
 
-  mutating func volumeUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validatePersistentVolumeUpdate(_ object: JSONObject, replacing old: JSONObject) {
     var spec = CoreV1.PersistentVolume(object).spec
     let before = CoreV1.PersistentVolume(old).spec
     // An existing volume needs this secret before it can be expanded.

@@ -4,7 +4,7 @@ import Objects
 
 /// Validates the kinds of storage.k8s.io/v1.
 extension Validator {
-  mutating func storageClass(_ object: JSONObject) {
+  mutating func validateStorageClass(_ object: JSONObject) {
     let storageClass = StorageV1.StorageClass(object)
     if storageClass.provisioner.isEmpty {
       required("provisioner")
@@ -13,23 +13,24 @@ extension Validator {
         "provisioner", storageClass.provisioner,
         NameSyntax.validateQualifiedName(storageClass.provisioner.lowercased()))
     }
-    parameterNames(of: object)
-    oneOf(["Delete", "Retain"], "reclaimPolicy", storageClass.reclaimPolicy)
-    oneOf(
+    validateParameterNames(of: object)
+    validateOneOf(["Delete", "Retain"], "reclaimPolicy", storageClass.reclaimPolicy)
+    validateOneOf(
       ["Immediate", "WaitForFirstConsumer"], "volumeBindingMode", storageClass.volumeBindingMode)
-    each("allowedTopologies", storageClass.allowedTopologies) { validator, term in
-      validator.each("matchLabelExpressions", term.matchLabelExpressions) { validator, expression in
-        validator.labelName("key", expression.key)
+    forEach("allowedTopologies", storageClass.allowedTopologies) { validator, term in
+      validator.forEach("matchLabelExpressions", term.matchLabelExpressions) {
+        validator, expression in
+        validator.validateLabelName("key", expression.key)
         if expression.values.isEmpty { validator.required("values") }
       }
     }
   }
 
-  private mutating func parameterNames(of object: JSONObject) {
+  private mutating func validateParameterNames(of object: JSONObject) {
     if object["parameters"]?[""] != nil { invalid("parameters", "", "may not have an empty key") }
   }
 
-  mutating func storageClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateStorageClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let (after, before) = (StorageV1.StorageClass(object), StorageV1.StorageClass(old))
     // The built-in class  is recreated as soon as it is deleted, so only an update can replace it.
     let isBuiltIn =
@@ -44,55 +45,56 @@ extension Validator {
     }
   }
 
-  mutating func volumeAttributesClass(_ object: JSONObject) {
-    driverName("driverName", object["driverName"]?.string ?? "")
+  mutating func validateVolumeAttributesClass(_ object: JSONObject) {
+    validateDriverName("driverName", object["driverName"]?.string ?? "")
     if object["parameters"]?.object?.isEmpty != false {
       required("parameters", "must have at least one entry")
     }
-    parameterNames(of: object)
+    validateParameterNames(of: object)
   }
 
-  mutating func volumeAttributesClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateVolumeAttributesClassUpdate(_ object: JSONObject, replacing old: JSONObject)
+  {
     for field in ["driverName", "parameters"] where object[field] != old[field] {
       forbidden(field, "updates to \(field) are forbidden.")
     }
   }
 
-  mutating func csiDriver(_ object: JSONObject) {
-    driverName("metadata.name", StorageV1.CSIDriver(object).metadata.name)
+  mutating func validateCSIDriver(_ object: JSONObject) {
+    validateDriverName("metadata.name", StorageV1.CSIDriver(object).metadata.name)
     within("spec") { validator in
       let spec = StorageV1.CSIDriver(object).spec
-      validator.each("volumeLifecycleModes", spec.volumeLifecycleModes) { validator, mode in
+      validator.forEach("volumeLifecycleModes", spec.volumeLifecycleModes) { validator, mode in
         let supported = ["Ephemeral", "Persistent"]
         if !supported.contains(mode) { validator.unsupported(nil, mode, supported) }
       }
-      validator.oneOf(
+      validator.validateOneOf(
         ["ReadWriteOnceWithFSType", "None", "File"], "fsGroupPolicy", spec.fsGroupPolicy)
       var audiences: Set<String> = []
-      validator.each("tokenRequests", spec.tokenRequests) { validator, request in
-        validator.inRange(600...1 << 32, "expirationSeconds", of: request.json)
+      validator.forEach("tokenRequests", spec.tokenRequests) { validator, request in
+        validator.validateRange(600...1 << 32, "expirationSeconds", of: request.json)
         let audience = request.audience
         if !audiences.insert(audience).inserted { validator.duplicate("audience", audience) }
       }
     }
   }
 
-  mutating func csiDriverUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateCSIDriverUpdate(_ object: JSONObject, replacing old: JSONObject) {
     for field in ["attachRequired", "volumeLifecycleModes"] {
       ifObject("spec", of: object) {
-        $0.immutableValue(field, of: $1, replacing: old["spec"]?.object ?? JSONObject())
+        $0.validateImmutableValue(field, of: $1, replacing: old["spec"]?.object ?? JSONObject())
       }
     }
   }
 
-  mutating func csiNode(_ object: JSONObject) {
+  mutating func validateCSINode(_ object: JSONObject) {
     var names: Set<String> = []
     within("spec") { validator in
-      validator.each("drivers", StorageV1.CSINode(object).spec.drivers) { validator, driver in
-        validator.driverName("name", driver.name)
+      validator.forEach("drivers", StorageV1.CSINode(object).spec.drivers) { validator, driver in
+        validator.validateDriverName("name", driver.name)
         if driver.nodeID.isEmpty { validator.required("nodeID") }
-        validator.nonnegative("allocatable.count", driver.allocatable?.count)
-        validator.each("topologyKeys", driver.topologyKeys) {
+        validator.validateNonnegative("allocatable.count", driver.allocatable?.count)
+        validator.forEach("topologyKeys", driver.topologyKeys) {
           $0.invalid(nil, $1, NameSyntax.validateQualifiedName($1))
         }
         if !names.insert(driver.name).inserted { validator.duplicate("name", driver.name) }
@@ -100,14 +102,15 @@ extension Validator {
     }
   }
 
-  mutating func volumeAttachment(_ object: JSONObject) {
+  mutating func validateVolumeAttachment(_ object: JSONObject) {
     let spec = StorageV1.VolumeAttachment(object).spec
     within("spec") { validator in
-      validator.driverName("attacher", spec.attacher)
+      validator.validateDriverName("attacher", spec.attacher)
       let source = spec.source
       validator.within("source") { validator in
-        _ = validator.exactlyOne(of: ["inlineVolumeSpec", "persistentVolumeName"], in: source.json)
-        validator.subdomain("persistentVolumeName", source.persistentVolumeName)
+        _ = validator.requireExactlyOne(
+          of: ["inlineVolumeSpec", "persistentVolumeName"], in: source.json)
+        validator.validateSubdomain("persistentVolumeName", source.persistentVolumeName)
         validator.ifObject("inlineVolumeSpec", source.inlineVolumeSpec) { validator, volume in
           if volume.accessModes.isEmpty { validator.required("accessModes") }
           if volume.csi == nil { validator.required("csi") }
@@ -118,14 +121,14 @@ extension Validator {
     }
   }
 
-  mutating func volumeAttachmentUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateVolumeAttachmentUpdate(_ object: JSONObject, replacing old: JSONObject) {
     guard object["spec"] != old["spec"] else { return }
     report(
       .invalid, "spec", value: GoText.structure("storage.VolumeAttachmentSpec", object["spec"]),
       "field is immutable")
   }
 
-  mutating func csiStorageCapacity(_ object: JSONObject) {
+  mutating func validateCSIStorageCapacity(_ object: JSONObject) {
     let capacity = StorageV1.CSIStorageCapacity(object)
     let name = capacity.storageClassName
     invalid("storageClassName", name, NameSyntax.validateSubdomain(name))
@@ -134,10 +137,10 @@ extension Validator {
         invalid(field, quantity.description, "must be greater than or equal to 0")
       }
     }
-    ifObject("nodeTopology", capacity.nodeTopology) { $0.labelSelector($1) }
+    ifObject("nodeTopology", capacity.nodeTopology) { $0.validateLabelSelector($1) }
   }
 
-  mutating func csiStorageCapacityUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateCSIStorageCapacityUpdate(_ object: JSONObject, replacing old: JSONObject) {
     for field in ["nodeTopology", "storageClassName"] where object[field] != old[field] {
       report(.invalid, field, value: object[field]?.text() ?? "null", "field is immutable")
     }

@@ -4,9 +4,9 @@ import Objects
 
 extension Validator {
   /// Validates a namespace's `spec.finalizers` (ValidateNamespaceFinalizeUpdate).
-  mutating func namespaceFinalizers(_ object: JSONObject) {
+  mutating func validateNamespaceFinalizers(_ object: JSONObject) {
     within("spec") { validator in
-      validator.each("finalizers", CoreV1.Namespace(object).spec.finalizers) {
+      validator.forEach("finalizers", CoreV1.Namespace(object).spec.finalizers) {
         validator, finalizer in
         validator.invalid(nil, finalizer, NameSyntax.validateQualifiedName(finalizer))
         if !finalizer.utf8.contains(UInt8(ascii: "/")), finalizer != "kubernetes" {
@@ -28,14 +28,14 @@ extension Validator {
 
   /// Ephemeral containers may be added, but never changed or removed
   /// (ValidatePodEphemeralContainersUpdate).
-  mutating func ephemeralContainers(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateEphemeralContainers(_ object: JSONObject, replacing old: JSONObject) {
     let spec = CoreV1.Pod(object).spec
     let volumes = PodVolumeNames(of: spec)
     var names = Set((spec.containers + spec.initContainers).map(\.name))
     let targets = Set(spec.containers.map(\.name))
     within("spec") { validator in
-      validator.each("ephemeralContainers", spec.ephemeralContainers) { validator, container in
-        validator.container(.init(container.json), volumes: volumes)
+      validator.forEach("ephemeralContainers", spec.ephemeralContainers) { validator, container in
+        validator.validateContainer(.init(container.json), volumes: volumes)
         let name = container.name
         if !name.isEmpty, !names.insert(name).inserted { validator.duplicate("name", name) }
         if !container.targetContainerName.isEmpty,
@@ -49,11 +49,11 @@ extension Validator {
           validator.forbidden(member.name, "cannot be set for an Ephemeral Container")
         }
       }
-      validator.existingEphemeralContainers(spec, replacing: CoreV1.Pod(old).spec)
+      validator.validateExistingEphemeralContainers(spec, replacing: CoreV1.Pod(old).spec)
     }
   }
 
-  private mutating func existingEphemeralContainers(
+  private mutating func validateExistingEphemeralContainers(
     _ spec: CoreV1.PodSpec, replacing old: CoreV1.PodSpec
   ) {
     let byName = Dictionary(grouping: spec.ephemeralContainers) { $0.name }
@@ -78,7 +78,7 @@ extension Validator {
 
   /// Only CPU and memory may change, and the pod's QoS class must stay the same
   /// (ValidatePodResize).
-  mutating func resize(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateResize(_ object: JSONObject, replacing old: JSONObject) {
     let (spec, before) = (CoreV1.Pod(object).spec, CoreV1.Pod(old).spec)
     guard before.resources == nil, spec.resources == nil else {
       return forbidden("spec.resources", "pods with pod-level resources cannot be resized")
@@ -90,8 +90,8 @@ extension Validator {
           validator.forbidden(list, "\(list) may not be added or removed on resize")
           continue
         }
-        validator.each(list, Array(zip(new, old))) {
-          $0.resize(container: $1.0, of: list, replacing: $1.1)
+        validator.forEach(list, Array(zip(new, old))) {
+          $0.validateResize(container: $1.0, of: list, replacing: $1.1)
         }
       }
     }
@@ -99,14 +99,14 @@ extension Validator {
     invalid("spec", oldClass, "Pod QOS Class may not change as a result of resizing")
   }
 
-  private mutating func resize(
+  private mutating func validateResize(
     container: CoreV1.Container, of list: String, replacing old: CoreV1.Container
   ) {
     guard container.name == old.name else {
       return forbidden("name", "\(list) may not be renamed or reordered on resize")
     }
     within("resources") { validator in
-      validator.resources(container.resources)
+      validator.validateResources(container.resources)
       var changesOthers = false
       for (field, new, before) in [
         ("requests", container.resources.requests, old.resources.requests),

@@ -14,11 +14,11 @@ extension Validator {
   ]
 
   /// Validates the volumes, and returns those that containers may use.
-  mutating func volumes(of spec: CoreV1.PodSpec) -> PodVolumeNames {
+  mutating func validateVolumes(of spec: CoreV1.PodSpec) -> PodVolumeNames {
     var volumes = PodVolumeNames()
-    each("volumes", spec.volumes) { validator, volume in
+    forEach("volumes", spec.volumes) { validator, volume in
       let name = volume.name
-      validator.source(of: volume)
+      validator.validateSource(of: volume)
       if name.isEmpty {
         validator.required("name")
         return
@@ -30,7 +30,7 @@ extension Validator {
     return volumes
   }
 
-  private mutating func source(of volume: CoreV1.Volume) {
+  private mutating func validateSource(of volume: CoreV1.Volume) {
     var count = 0
     for field in Self.sources {
       guard let source = volume.json[field]?.object else { continue }
@@ -39,23 +39,23 @@ extension Validator {
         forbidden(field, "may not specify more than 1 volume type")
         continue
       }
-      within(field) { $0.volumeSource(field, source) }
+      within(field) { $0.validateVolumeSource(field, source) }
     }
     if count == 0 { required(nil, "must specify a volume type") }
   }
 
   /// Validates one volume source. The current path must be its field.
-  mutating func volumeSource(_ field: String, _ source: JSONObject) {
+  mutating func validateVolumeSource(_ field: String, _ source: JSONObject) {
     switch field {
     case "emptyDir":
       if let limit = CoreV1.EmptyDirVolumeSource(source).sizeLimit, limit.isNegative {
         forbidden("sizeLimit", "SizeLimit field must be a valid resource quantity")
       }
-    case "hostPath": hostPath(.init(source))
+    case "hostPath": validateHostPath(.init(source))
     case "secret":
       if CoreV1.SecretVolumeSource(source).secretName.isEmpty { required("secretName") }
-      files(of: .init(source))
-    case "configMap": namedFiles(of: .init(source))
+      validateFiles(of: .init(source))
+    case "configMap": validateNamedFiles(of: .init(source))
     case "nfs":
       if (source["server"]?.string ?? "").isEmpty { required("server") }
       let path = source["path"]?.string ?? ""
@@ -65,66 +65,66 @@ extension Validator {
       if CoreV1.PersistentVolumeClaimVolumeSource(source).claimName.isEmpty {
         required("claimName")
       }
-    case "image": oneOf(["Always", "IfNotPresent", "Never"], "pullPolicy", of: source)
-    case "downwardAPI": downwardAPI(.init(source))
-    case "projected": projected(.init(source))
+    case "image": validateOneOf(["Always", "IfNotPresent", "Never"], "pullPolicy", of: source)
+    case "downwardAPI": validateDownwardAPI(.init(source))
+    case "projected": validateProjected(.init(source))
     case "csi", "flexVolume":
       if (source["driver"]?.string ?? "").isEmpty { required("driver") }
     case "ephemeral":
       guard let template = CoreV1.EphemeralVolumeSource(source).volumeClaimTemplate else {
         return required("volumeClaimTemplate")
       }
-      within("volumeClaimTemplate.spec") { $0.claimSpec(template.spec) }
+      within("volumeClaimTemplate.spec") { $0.validateClaimSpec(template.spec) }
     default: break
     }
   }
 
-  private mutating func hostPath(_ source: CoreV1.HostPathVolumeSource) {
-    if source.path.isEmpty { required("path") } else { noBacksteps("path", source.path) }
-    oneOf(
+  private mutating func validateHostPath(_ source: CoreV1.HostPathVolumeSource) {
+    if source.path.isEmpty { required("path") } else { validateNoBacksteps("path", source.path) }
+    validateOneOf(
       [
         "", "BlockDevice", "CharDevice", "Directory", "DirectoryOrCreate", "File",
         "FileOrCreate", "Socket",
       ], "type", source.type)
   }
 
-  private mutating func mode(_ field: String, _ mode: Int64?) {
+  private mutating func validateFileMode(_ field: String, _ mode: Int64?) {
     guard let mode, !(0...0o777).contains(mode) else { return }
     invalid(field, mode, "must be a number between 0 and 0777 (octal), both inclusive")
   }
 
-  private mutating func namedFiles(of source: CoreV1.ConfigMapVolumeSource) {
+  private mutating func validateNamedFiles(of source: CoreV1.ConfigMapVolumeSource) {
     if source.name.isEmpty { required("name") }
-    files(of: source)
+    validateFiles(of: source)
   }
 
   /// Validates the mapping of keys to files, which is the same for a ConfigMap and a Secret.
-  private mutating func files(of source: CoreV1.ConfigMapVolumeSource) {
-    mode("defaultMode", source.defaultMode)
-    each("items", source.items) { validator, item in
+  private mutating func validateFiles(of source: CoreV1.ConfigMapVolumeSource) {
+    validateFileMode("defaultMode", source.defaultMode)
+    forEach("items", source.items) { validator, item in
       if item.key.isEmpty { validator.required("key") }
-      validator.file(at: item.path, mode: item.mode)
+      validator.validateFile(at: item.path, mode: item.mode)
     }
   }
 
   /// A path must stay inside the volume and not use the node agent's reserved names
   /// (validateLocalNonReservedPath).
-  private mutating func file(at path: String, mode: Int64?) {
+  private mutating func validateFile(at path: String, mode: Int64?) {
     if path.isEmpty {
       required("path")
     } else {
-      descendingPath("path", path)
+      validateDescendingPath("path", path)
       if path.hasPrefix(bytes: ".."), !path.hasPrefix(bytes: "../") {
         invalid("path", path, "must not start with '..'")
       }
     }
-    self.mode("mode", mode)
+    validateFileMode("mode", mode)
   }
 
-  private mutating func downwardAPI(_ source: CoreV1.DownwardAPIVolumeSource) {
-    mode("defaultMode", source.defaultMode)
-    each("items", source.items) { validator, item in
-      validator.file(at: item.path, mode: item.mode)
+  private mutating func validateDownwardAPI(_ source: CoreV1.DownwardAPIVolumeSource) {
+    validateFileMode("defaultMode", source.defaultMode)
+    forEach("items", source.items) { validator, item in
+      validator.validateFile(at: item.path, mode: item.mode)
       let hasField = item.fieldRef != nil
       switch (hasField, item.resourceFieldRef) {
       case (true, .some):
@@ -133,7 +133,7 @@ extension Validator {
       case (false, let reference?):
         validator.within("resourceFieldRef") { validator in
           if reference.containerName.isEmpty { validator.required("containerName") }
-          validator.resourceReference(reference)
+          validator.validateResourceReference(reference)
         }
       case (false, nil):
         validator.required(nil, "one of fieldRef and resourceFieldRef is required")
@@ -146,10 +146,10 @@ extension Validator {
     "secret", "configMap", "downwardAPI", "serviceAccountToken", "clusterTrustBundle",
   ]
 
-  private mutating func projected(_ source: CoreV1.ProjectedVolumeSource) {
-    mode("defaultMode", source.defaultMode)
-    projectedPaths(of: source)
-    each("sources", source.sources) { validator, source in
+  private mutating func validateProjected(_ source: CoreV1.ProjectedVolumeSource) {
+    validateFileMode("defaultMode", source.defaultMode)
+    validateProjectedPaths(of: source)
+    forEach("sources", source.sources) { validator, source in
       if Self.projections.count(where: { source.json[$0]?.object != nil }) > 1 {
         validator.forbidden(nil, "may not specify more than 1 volume type per source")
       }
@@ -165,14 +165,18 @@ extension Validator {
         }
         if token.path.isEmpty { validator.required("path") }
       }
-      validator.ifObject("configMap", source.configMap) { $0.namedFiles(of: .init($1.json)) }
-      validator.ifObject("secret", source.secret) { $0.namedFiles(of: .init($1.json)) }
-      validator.ifObject("downwardAPI", source.downwardAPI) { $0.downwardAPI(.init($1.json)) }
+      validator.ifObject("configMap", source.configMap) {
+        $0.validateNamedFiles(of: .init($1.json))
+      }
+      validator.ifObject("secret", source.secret) { $0.validateNamedFiles(of: .init($1.json)) }
+      validator.ifObject("downwardAPI", source.downwardAPI) {
+        $0.validateDownwardAPI(.init($1.json))
+      }
     }
   }
 
   /// Rejects duplicate file paths. Kubernetes reports the path of the volume, not of the source.
-  private mutating func projectedPaths(of volume: CoreV1.ProjectedVolumeSource) {
+  private mutating func validateProjectedPaths(of volume: CoreV1.ProjectedVolumeSource) {
     var paths: Set<String> = []
     for source in volume.sources {
       for field in ["secret", "configMap", "downwardAPI"] {

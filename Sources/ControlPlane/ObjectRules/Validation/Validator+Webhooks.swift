@@ -5,21 +5,21 @@ import ReconcilerKit
 
 /// Validates admissionregistration.k8s.io/v1 webhooks (apis/admissionregistration/validation).
 extension Validator {
-  mutating func webhooks(_ object: JSONObject) {
+  mutating func validateWebhooks(_ object: JSONObject) {
     var names: Set<String> = []
-    each("webhooks", of: object) { validator, hook, _ in
+    forEach("webhooks", of: object) { validator, hook, _ in
       let name = hook["name"]?.string ?? ""
       validator.invalid("name", name, NameSyntax.validateQualifiedDomain(name))
       if !names.insert(name).inserted { validator.duplicate("name", name) }
-      validator.webhook(hook)
+      validator.validateWebhook(hook)
     }
   }
 
-  private mutating func webhook(_ hook: JSONObject) {
-    each("rules", of: hook) { validator, rule, _ in validator.operationRule(rule) }
-    oneOf(["Fail", "Ignore"], "failurePolicy", of: hook)
-    oneOf(["Equivalent", "Exact"], "matchPolicy", of: hook)
-    oneOf(["IfNeeded", "Never"], "reinvocationPolicy", of: hook)
+  private mutating func validateWebhook(_ hook: JSONObject) {
+    forEach("rules", of: hook) { validator, rule, _ in validator.validateOperationRule(rule) }
+    validateOneOf(["Fail", "Ignore"], "failurePolicy", of: hook)
+    validateOneOf(["Equivalent", "Exact"], "matchPolicy", of: hook)
+    validateOneOf(["IfNeeded", "Never"], "reinvocationPolicy", of: hook)
     let effects = ["None", "NoneOnDryRun"]
     let effect = hook["sideEffects"]?.string ?? ""
     if effect.isEmpty {
@@ -32,10 +32,10 @@ extension Validator {
         "timeoutSeconds", seconds, "the timeout value must be between 1 and 30 seconds")
     }
     for field in ["namespaceSelector", "objectSelector"] {
-      ifObject(field, of: hook) { $0.labelSelector(.init($1)) }
+      ifObject(field, of: hook) { $0.validateLabelSelector(.init($1)) }
     }
-    clientConfiguration(of: hook)
-    matchConditions(Webhook(.object(hook), of: "", isMutating: false).conditions)
+    validateClientConfiguration(of: hook)
+    validateMatchConditions(Webhook(.object(hook), of: "", isMutating: false).conditions)
     let field = "admissionReviewVersions"
     let versions = (hook[field]?.array ?? []).compactMap(\.string)
     if versions.isEmpty {
@@ -49,7 +49,7 @@ extension Validator {
 
   private static let operations = ["*", "CONNECT", "CREATE", "DELETE", "UPDATE"]
 
-  mutating func operationRule(_ rule: JSONObject) {
+  mutating func validateOperationRule(_ rule: JSONObject) {
     let operations = (rule["operations"]?.array ?? []).compactMap(\.string)
     if operations.isEmpty { required("operations") }
     if operations.count > 1, operations.contains("*") {
@@ -59,7 +59,7 @@ extension Validator {
           + operations.map(GoText.quoted).joined(separator: ", ") + "}",
         "if '*' is present, must not specify other operations")
     }
-    eachString("operations", of: rule) { validator, operation in
+    forEachString("operations", of: rule) { validator, operation in
       if !Self.operations.contains(operation) {
         validator.unsupported(nil, operation, Self.operations)
       }
@@ -74,14 +74,14 @@ extension Validator {
             + (field == "apiGroups" ? "API groups" : "API versions"))
       }
     }
-    requiredLists(["resources"], of: rule)
+    requireLists(["resources"], of: rule)
     for field in ["apiVersions", "resources"] {
-      eachString(field, of: rule) { if $1.isEmpty { $0.required() } }
+      forEachString(field, of: rule) { if $1.isEmpty { $0.required() } }
     }
-    oneOf(["*", "Cluster", "Namespaced"], "scope", of: rule)
+    validateOneOf(["*", "Cluster", "Namespaced"], "scope", of: rule)
   }
 
-  mutating func clientConfiguration(of hook: JSONObject, field: String = "clientConfig") {
+  mutating func validateClientConfiguration(of hook: JSONObject, field: String = "clientConfig") {
     let client = hook[field]?.object ?? JSONObject()
     let url = client["url"]?.string
     let service = client["service"]?.object
@@ -89,7 +89,7 @@ extension Validator {
       return required(field, "exactly one of url or service is required")
     }
     within(field) { validator in
-      if let url { validator.webhookURL(url) }
+      if let url { validator.validateWebhookURL(url) }
       validator.ifObject("service", of: client) { validator, service in
         for field in ["name", "namespace"] where (service[field]?.string ?? "").isEmpty {
           validator.required(field, "service \(field) is required")
@@ -111,7 +111,7 @@ extension Validator {
     }
   }
 
-  private mutating func webhookURL(_ url: String) {
+  private mutating func validateWebhookURL(_ url: String) {
     let form = "desired format: https://host[/path]"
     let parts = url.split(byte: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let scheme = parts.count == 2 ? String(parts[0]) : ""

@@ -4,15 +4,15 @@ import Objects
 
 /// Validates apps/v1 (pkg/apis/apps/validation).
 extension Validator {
-  mutating func deployment(_ object: JSONObject) {
+  mutating func validateDeployment(_ object: JSONObject) {
     let spec = AppsV1.Deployment(object).spec
     within("spec") { validator in
-      validator.nonnegative("replicas", spec.replicas)
-      validator.selectorAndTemplate(spec.selector, spec.template)
-      validator.strategy(of: spec)
-      validator.nonnegative("minReadySeconds", spec.minReadySeconds)
-      validator.nonnegative("revisionHistoryLimit", spec.revisionHistoryLimit)
-      validator.nonnegative("progressDeadlineSeconds", spec.progressDeadlineSeconds)
+      validator.validateNonnegative("replicas", spec.replicas)
+      validator.validateSelectorAndTemplate(spec.selector, spec.template)
+      validator.validateStrategy(of: spec)
+      validator.validateNonnegative("minReadySeconds", spec.minReadySeconds)
+      validator.validateNonnegative("revisionHistoryLimit", spec.revisionHistoryLimit)
+      validator.validateNonnegative("progressDeadlineSeconds", spec.progressDeadlineSeconds)
       if let deadline = spec.progressDeadlineSeconds, deadline <= spec.minReadySeconds {
         validator.invalid(
           "progressDeadlineSeconds", deadline, "must be greater than minReadySeconds")
@@ -20,22 +20,22 @@ extension Validator {
     }
   }
 
-  mutating func replicaSet(_ object: JSONObject) {
+  mutating func validateReplicaSet(_ object: JSONObject) {
     let spec = AppsV1.ReplicaSet(object).spec
     within("spec") { validator in
-      validator.nonnegative("replicas", spec.replicas)
-      validator.nonnegative("minReadySeconds", spec.minReadySeconds)
-      validator.selectorAndTemplate(spec.selector, spec.template)
+      validator.validateNonnegative("replicas", spec.replicas)
+      validator.validateNonnegative("minReadySeconds", spec.minReadySeconds)
+      validator.validateSelectorAndTemplate(spec.selector, spec.template)
     }
   }
 
-  private mutating func selectorAndTemplate(
+  private mutating func validateSelectorAndTemplate(
     _ selector: MetaV1.LabelSelector?, _ template: CoreV1.PodTemplateSpec
   ) {
     if let selector {
-      within("selector") { $0.labelSelector(selector) }
+      within("selector") { $0.validateLabelSelector(selector) }
       // Kubernetes uses the same message for ReplicaSets.
-      nonemptySelector(selector, "deployment")
+      validateNonemptySelector(selector, "deployment")
     } else {
       required("selector")
     }
@@ -46,14 +46,16 @@ extension Validator {
     }
     // ValidatePodTemplateSpecForReplicaSet.
     within("template") { validator in
-      validator.templateLabels(template.metadata, selectedBy: parsed)
-      validator.podTemplate(template)
-      validator.longRunningTemplate(template, "ReplicaSet")
+      validator.validateTemplateLabels(template.metadata, selectedBy: parsed)
+      validator.validatePodTemplate(template)
+      validator.validateLongRunningTemplate(template, "ReplicaSet")
     }
   }
 
   /// The template's labels must match the owner's selector.
-  mutating func templateLabels(_ meta: MetaV1.ObjectMeta, selectedBy selector: LabelSelector) {
+  mutating func validateTemplateLabels(
+    _ meta: MetaV1.ObjectMeta, selectedBy selector: LabelSelector
+  ) {
     guard !selector.isEverything, !selector.matches(meta.labels.dictionary) else { return }
     report(
       .invalid, "metadata.labels", value: GoText.map(meta.json["labels"]),
@@ -61,14 +63,14 @@ extension Validator {
   }
 
   /// Validates a pod template (ValidatePodTemplateSpec). The current path must be the template.
-  mutating func podTemplate(_ template: CoreV1.PodTemplateSpec) {
+  mutating func validatePodTemplate(_ template: CoreV1.PodTemplateSpec) {
     let meta = template.metadata
     // Kubernetes omits `metadata` from these paths.
-    labels("labels", meta.labels)
-    annotations(meta.annotations)
+    validateLabels("labels", meta.labels)
+    validateAnnotations(meta.annotations)
     let podSpec = template.spec
     within("spec") { validator in
-      validator.podSpec(podSpec, isTemplate: true)
+      validator.validatePodSpec(podSpec, isTemplate: true)
       if !podSpec.ephemeralContainers.isEmpty {
         validator.forbidden(
           "ephemeralContainers", "ephemeral containers not allowed in pod template")
@@ -77,10 +79,10 @@ extension Validator {
   }
 
   /// Requires a template for long-running pods: restart policy Always and no deadline.
-  mutating func longRunningTemplate(_ template: CoreV1.PodTemplateSpec, _ kind: String) {
+  mutating func validateLongRunningTemplate(_ template: CoreV1.PodTemplateSpec, _ kind: String) {
     let podSpec = template.spec
     within("spec") { validator in
-      validator.oneOf(["Always"], "restartPolicy", of: podSpec.json)
+      validator.validateOneOf(["Always"], "restartPolicy", of: podSpec.json)
       if podSpec.activeDeadlineSeconds != nil {
         validator.forbidden(
           "activeDeadlineSeconds", "activeDeadlineSeconds in \(kind) is not Supported")
@@ -88,7 +90,7 @@ extension Validator {
     }
   }
 
-  private mutating func strategy(of spec: AppsV1.DeploymentSpec) {
+  private mutating func validateStrategy(of spec: AppsV1.DeploymentSpec) {
     let strategy = spec.strategy
     let rolling = strategy.rollingUpdate
     switch strategy.type {
@@ -98,7 +100,7 @@ extension Validator {
           "strategy.rollingUpdate", "may not be specified when strategy `type` is 'Recreate'")
       }
     case "RollingUpdate":
-      within("strategy.rollingUpdate") { $0.rollingUpdate(rolling ?? .empty) }
+      within("strategy.rollingUpdate") { $0.validateRollingUpdate(rolling ?? .empty) }
     default:
       report(
         .unsupported, "strategy",
@@ -107,18 +109,18 @@ extension Validator {
     }
   }
 
-  private mutating func rollingUpdate(_ rolling: AppsV1.RollingUpdateDeployment) {
-    let unavailable = countOrPercent("maxUnavailable", rolling.maxUnavailable)
-    let surge = countOrPercent("maxSurge", rolling.maxSurge)
+  private mutating func validateRollingUpdate(_ rolling: AppsV1.RollingUpdateDeployment) {
+    let unavailable = validateCountOrPercent("maxUnavailable", rolling.maxUnavailable)
+    let surge = validateCountOrPercent("maxSurge", rolling.maxSurge)
     if Self.number(unavailable) == 0, Self.number(surge) == 0 {
       report(
         .invalid, "maxUnavailable", value: GoText.intOrString(unavailable),
         "may not be 0 when `maxSurge` is 0")
     }
-    atMost100Percent("maxUnavailable", unavailable)
+    validateAtMost100Percent("maxUnavailable", unavailable)
   }
 
-  mutating func countOrPercent(_ field: String, _ value: IntOrString?) -> IntOrString {
+  mutating func validateCountOrPercent(_ field: String, _ value: IntOrString?) -> IntOrString {
     let value = value ?? .int(0)
     switch value {
     case .int(let number):
@@ -140,7 +142,7 @@ extension Validator {
 
   // MARK: - Updates
 
-  mutating func immutableSelector(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateImmutableSelector(_ object: JSONObject, replacing old: JSONObject) {
     // ReplicaSets and DaemonSets have the selector in the same field.
     let selector = AppsV1.Deployment(object).spec.selector
     guard selector != AppsV1.Deployment(old).spec.selector else { return }
@@ -153,9 +155,9 @@ extension Validator {
 
   /// Validates the counters and their upper bounds (ValidateDeploymentStatus,
   /// ValidateReplicaSetStatus).
-  mutating func workloadStatus(_ status: JSONObject, counters: [String]) {
+  mutating func validateWorkloadStatus(_ status: JSONObject, counters: [String]) {
     for counter in counters + ["observedGeneration", "collisionCount"] {
-      nonnegative(counter, of: status)
+      validateNonnegative(counter, of: status)
     }
     let replicas = AnyKind.Status(status).replicas
     for counter in counters where counter != "replicas" && counter != "unavailableReplicas" {

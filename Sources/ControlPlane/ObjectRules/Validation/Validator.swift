@@ -66,7 +66,7 @@ struct Validator {
   }
 
   /// Runs `body` at each element of a list.
-  mutating func each<Element>(
+  mutating func forEach<Element>(
     _ field: String, _ elements: [Element], _ body: (inout Validator, Element) -> Void
   ) {
     guard !elements.isEmpty else { return }
@@ -80,7 +80,7 @@ struct Validator {
   }
 
   /// Runs `body` for each element of a list. An element that is not an object counts as empty.
-  mutating func each(
+  mutating func forEach(
     _ field: String, of parent: JSONObject, _ body: (inout Validator, JSONObject, Int) -> Void
   ) {
     guard case .array(let elements)? = parent[field], !elements.isEmpty else { return }
@@ -94,7 +94,7 @@ struct Validator {
   }
 
   /// Runs `body` for each string in a list.
-  mutating func eachString(
+  mutating func forEachString(
     _ field: String, of parent: JSONObject, _ body: (inout Validator, String) -> Void
   ) {
     guard case .array(let elements)? = parent[field] else { return }
@@ -193,28 +193,28 @@ struct Validator {
   // MARK: - Common checks
 
   /// If the field is present, requires one of the supported values.
-  mutating func oneOf(_ supported: [String], _ field: String, _ text: String?) {
+  mutating func validateOneOf(_ supported: [String], _ field: String, _ text: String?) {
     if let text, !supported.contains(text) { unsupported(field, text, supported) }
   }
 
-  mutating func oneOf(_ supported: [String], _ field: String, of parent: JSONObject) {
-    oneOf(supported, field, parent[field]?.string)
+  mutating func validateOneOf(_ supported: [String], _ field: String, of parent: JSONObject) {
+    validateOneOf(supported, field, parent[field]?.string)
   }
 
   /// Requires the field, with one of the supported values. Defaulting has normally set it.
-  mutating func requiredOneOf(_ supported: [String], _ field: String, _ text: String?) {
-    if text?.isEmpty == false { oneOf(supported, field, text) } else { required(field) }
+  mutating func requireOneOf(_ supported: [String], _ field: String, _ text: String?) {
+    if text?.isEmpty == false { validateOneOf(supported, field, text) } else { required(field) }
   }
 
-  mutating func requiredOneOf(_ supported: [String], _ field: String, of parent: JSONObject) {
-    requiredOneOf(supported, field, parent[field]?.string)
+  mutating func requireOneOf(_ supported: [String], _ field: String, of parent: JSONObject) {
+    requireOneOf(supported, field, parent[field]?.string)
   }
 
-  mutating func nonnegative(_ field: String, of parent: JSONObject) {
-    nonnegative(field, parent[field]?.int64)
+  mutating func validateNonnegative(_ field: String, of parent: JSONObject) {
+    validateNonnegative(field, parent[field]?.int64)
   }
 
-  mutating func nonnegative(_ field: String, _ number: Int64?) {
+  mutating func validateNonnegative(_ field: String, _ number: Int64?) {
     guard let number, number < 0 else { return }
     invalid(field, number, "must be greater than or equal to 0")
   }
