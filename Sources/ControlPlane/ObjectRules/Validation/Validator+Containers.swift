@@ -5,10 +5,11 @@ import Objects
 /// Validates core/v1 Container.
 extension Validator {
   mutating func validateContainers(of spec: CoreV1.PodSpec, volumes: PodVolumeNames) {
-    if spec.containers.isEmpty { required("containers") }
+    let containers = spec.containers
+    if containers.isEmpty { required("containers") }
     var names: Set<String> = []
     var hostPorts: Set<String> = []
-    forEach("containers", spec.containers) { validator, container in
+    forEach("containers", containers) { validator, container in
       validator.validateContainer(container, volumes: volumes)
       let name = container.name
       if !names.insert(name).inserted { validator.duplicate("name", name) }
@@ -230,11 +231,12 @@ extension Validator {
   // MARK: - Mounts
 
   private mutating func validateMounts(of container: CoreV1.Container, volumes: PodVolumeNames) {
-    guard !container.volumeMounts.isEmpty else { return }
+    let mounts = container.volumeMounts
+    guard !mounts.isEmpty else { return }
     var paths: Set<String> = []
     let devices = Set(container.volumeDevices.map(\.name))
     let devicePaths = Set(container.volumeDevices.map(\.devicePath))
-    forEach("volumeMounts", container.volumeMounts) { validator, mount in
+    forEach("volumeMounts", mounts) { validator, mount in
       let name = mount.name
       if name.isEmpty { validator.required("name") }
       if !volumes.names.contains(name) {
@@ -256,7 +258,7 @@ extension Validator {
     }
     // Kubernetes reports the path of the list, not of the element.
     within("volumeMounts") { validator in
-      for mount in container.volumeMounts {
+      for mount in mounts {
         validator.validateDescendingPath("subPath", mount.subPath)
         validator.validateDescendingPath("subPathExpr", mount.subPathExpr)
         validator.validatePropagation(of: mount, in: container)

@@ -50,7 +50,7 @@ extension Validator {
     let slice = DiscoveryV1.EndpointSlice(object)
     let (type, endpoints) = (slice.addressType, slice.endpoints)
     requireOneOf(["FQDN", "IPv4", "IPv6"], "addressType", type)
-    guard validateCount(Self.endpointsMax, "endpoints", endpoints.count) else { return }
+    guard validateCount("endpoints", endpoints.count, atMost: Self.endpointsMax) else { return }
     forEach("endpoints", endpoints) { validator, endpoint in
       validator.validateSliceAddresses(endpoint.addresses, type, isOnNode: endpoint.nodeName != nil)
       validator.validateSubdomain("nodeName", endpoint.nodeName)
@@ -67,7 +67,7 @@ extension Validator {
       ("forZones", hints.forZones.map(\.name), NameSyntax.validateLabelValue),
       ("forNodes", hints.forNodes.map(\.name), NameSyntax.validateSubdomain),
     ] {
-      validateCount(8, field, list.count)
+      validateCount(field, list.count, atMost: 8)
       var names: Set<String> = []
       forEach(field, list) { validator, name in
         validator.invalid("name", name, syntax(name))
@@ -105,7 +105,7 @@ extension Validator {
   }
 
   private mutating func validateSlicePorts(_ ports: [DiscoveryV1.EndpointPort]) {
-    guard validateCount(Self.slicePortsMax, "ports", ports.count) else { return }
+    guard validateCount("ports", ports.count, atMost: Self.slicePortsMax) else { return }
     var names: Set<String> = []
     forEach("ports", ports) { validator, port in
       let name = port.name ?? ""

@@ -81,7 +81,7 @@ extension Validator {
   private mutating func validateFailurePolicy(
     _ policy: BatchV1.PodFailurePolicy, _ spec: BatchV1.JobSpec
   ) {
-    validateCount(Self.rulesMax, "rules", policy.rules.count)
+    validateCount("rules", policy.rules.count, atMost: Self.rulesMax)
     let template = spec.template.spec
     // A container without a name cannot be referenced.
     let names = Set(
@@ -101,7 +101,7 @@ extension Validator {
     let codes = rule.onExitCodes
     let conditions = rule.onPodConditions
     ifObject("onExitCodes", codes) { $0.validateExitCodes($1, containers: containers) }
-    validateCount(Self.rulesMax, "onPodConditions", conditions.count)
+    validateCount("onPodConditions", conditions.count, atMost: Self.rulesMax)
     forEach("onPodConditions", conditions) { validator, pattern in
       let type = pattern.type
       validator.invalid("type", type, NameSyntax.validateQualifiedName(type))
@@ -132,7 +132,7 @@ extension Validator {
     if values.isEmpty {
       report(.invalid, "values", value: list, "at least one value is required")
     }
-    validateCount(Self.exitCodesMax, "values", values.count)
+    validateCount("values", values.count, atMost: Self.exitCodesMax)
     var seen: Set<Int64> = []
     for (position, value) in values.enumerated() {
       if value == 0, codes.operator == "In" {
@@ -162,7 +162,7 @@ extension Validator {
       required(
         "rules", "at least one rules must be specified when the successPolicy is specified")
     }
-    validateCount(Self.rulesMax, "rules", policy.rules.count)
+    validateCount("rules", policy.rules.count, atMost: Self.rulesMax)
     // A missing `completions` has already been reported.
     guard let completions = spec.completions else { return }
     forEach("rules", policy.rules) { $0.validateSuccessRule($1, completions) }

@@ -5,7 +5,7 @@ import Objects
 extension Validator {
   /// Returns whether the list is short enough.
   @discardableResult
-  mutating func validateCount(_ limit: Int, _ field: String, _ count: Int) -> Bool {
+  mutating func validateCount(_ field: String, _ count: Int, atMost limit: Int) -> Bool {
     if count <= limit { return true }
     report(.tooMany, field, value: String(count), "must have at most \(limit) items")
     return false
@@ -15,7 +15,7 @@ extension Validator {
   mutating func validateNamedList<View: ObjectView>(
     _ field: String, _ elements: [View], atMost limit: Int, _ body: (inout Validator, View) -> Void
   ) {
-    guard validateCount(limit, field, elements.count) else { return }
+    guard validateCount(field, elements.count, atMost: limit) else { return }
     var names: Set<String> = []
     forEach(field, elements) { validator, element in
       let name = element.json["name"]?.string ?? ""

@@ -116,9 +116,9 @@ extension Validator {
   }
 
   /// Returns the old affinity with the new node affinity, or nil if the result is empty.
-  private static func withNodeAffinity(of after: CoreV1.PodSpec, _ before: CoreV1.PodSpec) -> CoreV1
-    .Affinity?
-  {
+  private static func withNodeAffinity(
+    of after: CoreV1.PodSpec, _ before: CoreV1.PodSpec
+  ) -> CoreV1.Affinity? {
     var affinity = before.affinity ?? .empty
     affinity.nodeAffinity = after.affinity?.nodeAffinity
     return affinity.isEmpty && after.affinity == nil ? nil : affinity

@@ -77,7 +77,7 @@ extension Validator {
 
   mutating func validateMatchConditions(_ conditions: MatchConditions) {
     var names: Set<String> = []
-    validateCount(Limits.conditionsMax, "matchConditions", conditions.conditions.count)
+    validateCount("matchConditions", conditions.conditions.count, atMost: Limits.conditionsMax)
     forEach("matchConditions", conditions.conditions) { validator, condition in
       validator.validateExpression("expression", condition.expression, ifEmpty: "")
       guard !condition.name.isEmpty else { return validator.required("name") }
@@ -124,7 +124,8 @@ extension Validator {
   }
 
   private mutating func validateAuditAnnotations(of policy: Policy, _ spec: JSONObject) {
-    validateCount(Limits.auditAnnotationsMax, "auditAnnotations", policy.auditAnnotations.count)
+    validateCount(
+      "auditAnnotations", policy.auditAnnotations.count, atMost: Limits.auditAnnotationsMax)
     var keys: Set<String> = []
     forEach("auditAnnotations", of: spec) { validator, _, index in
       let annotation = policy.auditAnnotations[index]

@@ -48,6 +48,7 @@ extension Validator {
         for (hook, handler) in [
           ("postStart", lifecycle?.postStart), ("preStop", lifecycle?.preStop),
         ] {
+          // An absent duration is not checked, even if the grace period is negative.
           guard let seconds = handler?.sleep?.json["seconds"]?.int64, seconds < 0 || seconds > grace
           else { continue }
           validator.invalid(

@@ -37,7 +37,7 @@ extension Validator {
       validator.validateNamedList("requests", claim.requests, atMost: Self.listMax) {
         $0.validateDeviceRequest($1)
       }
-      validator.validateCount(Self.listMax, "constraints", claim.constraints.count)
+      validator.validateCount("constraints", claim.constraints.count, atMost: Self.listMax)
       validator.forEach("constraints", claim.constraints) { validator, constraint in
         validator.validateRequestReferences(constraint.requests, among: requests)
         let fields = ["matchAttribute", "distinctAttribute"]
@@ -78,7 +78,7 @@ extension Validator {
     } else if count < 0 {
       invalid("count", count, "must be greater than zero")
     }
-    validateCount(16, "tolerations", request.tolerations.count)
+    validateCount("tolerations", request.tolerations.count, atMost: 16)
     forEach("tolerations", request.tolerations) { validator, toleration in
       if toleration.json["key"] != nil { validator.validateLabelName("key", toleration.key) }
       validator.validateOneOf(["Equal", "Exists"], "operator", of: toleration.json)
@@ -90,7 +90,7 @@ extension Validator {
   }
 
   private mutating func validateDeviceSelectors(_ selectors: [ResourceV1.DeviceSelector]) {
-    validateCount(Self.listMax, "selectors", selectors.count)
+    validateCount("selectors", selectors.count, atMost: Self.listMax)
     forEach("selectors", Array(selectors.enumerated())) { validator, selector in
       guard let text = selector.element.cel?.expression else { return validator.required("cel") }
       guard text.utf8.count <= 10 << 10 else {
@@ -107,7 +107,7 @@ extension Validator {
   private mutating func validateDeviceConfiguration(
     _ configs: [ResourceV1.DeviceClaimConfiguration], requests: Set<String>
   ) {
-    validateCount(Self.listMax, "config", configs.count)
+    validateCount("config", configs.count, atMost: Self.listMax)
     forEach("config", configs) { validator, config in
       validator.validateRequestReferences(config.requests, among: requests)
       guard let opaque = config.opaque else { return validator.required("opaque") }
@@ -138,7 +138,7 @@ extension Validator {
     let (status, before) = (
       ResourceV1.ResourceClaimStatus(json), ResourceV1.ResourceClaim(old ?? JSONObject())
     )
-    validateCount(256, "reservedFor", status.reservedFor.count)
+    validateCount("reservedFor", status.reservedFor.count, atMost: 256)
     var uids: Set<String> = []
     forEach("reservedFor", status.reservedFor) { validator, consumer in
       validator.requireStrings(["resource", "name", "uid"], of: consumer.json)
@@ -175,7 +175,7 @@ extension Validator {
     ifObject("nodeSelector", allocation.nodeSelector) { $0.validateNodeSelector($1) }
     let results = allocation.devices.results
     within("devices") { validator in
-      validator.validateCount(Self.listMax, "results", results.count)
+      validator.validateCount("results", results.count, atMost: Self.listMax)
       validator.forEach("results", results) { validator, result in
         if !requests.contains(result.request) {
           validator.invalid("request", result.request, Self.unknownRequest)

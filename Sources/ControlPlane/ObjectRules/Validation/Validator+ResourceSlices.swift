@@ -90,12 +90,12 @@ extension Validator {
         }
       }
     }
-    validateCount(16, "taints", device.taints.count)
+    validateCount("taints", device.taints.count, atMost: 16)
     forEach("taints", device.taints) { validator, taint in
       validator.validateLabelName("key", taint.key)
       validator.requireOneOf(["NoExecute", "NoSchedule", "None"], "effect", taint.effect)
     }
-    validateCount(2, "consumesCounters", device.consumesCounters.count)
+    validateCount("consumesCounters", device.consumesCounters.count, atMost: 2)
     forEach("consumesCounters", device.consumesCounters) { validator, consumption in
       validator.requireName("counterSet", consumption.counterSet, NameSyntax.validateLabel)
       validator.validateCounters(consumption.counters)
