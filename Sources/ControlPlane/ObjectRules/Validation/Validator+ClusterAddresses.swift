@@ -4,9 +4,9 @@ import Objects
 
 /// Validates a Service's cluster IPs and IP families (ValidateServiceClusterIPsRelatedFields).
 extension Validator {
-  mutating func clusterAddresses(_ spec: ServiceSpecFields) {
+  mutating func validateClusterIPs(_ spec: ServiceSpecFields) {
     guard spec.type != "ExternalName" else { return }
-    let address = spec.json["clusterIP"]?.string ?? ""
+    let address = spec.fields.clusterIP
     let value = GoText.list(spec.addresses)
     if address.isEmpty {
       if !spec.addresses.isEmpty {
@@ -19,10 +19,11 @@ extension Validator {
     } else if spec.addresses[0] != address {
       report(.invalid, "clusterIPs", value: value, "first value must match `clusterIP`")
     }
-    families(spec)
-    oneOf(
-      ["PreferDualStack", "RequireDualStack", "SingleStack"], "ipFamilyPolicy", of: spec.json)
-    guard addressSyntax(spec, value) else { return }
+    validateIPFamilies(spec)
+    validateOneOf(
+      ["PreferDualStack", "RequireDualStack", "SingleStack"], "ipFamilyPolicy",
+      spec.fields.ipFamilyPolicy)
+    guard validateAddressSyntax(spec, value) else { return }
     let parsed = spec.addresses.compactMap(AddressLiteral.init)
     if spec.addresses.count == 2, parsed.count == 2, parsed[0].isIPv4 == parsed[1].isIPv4 {
       report(
@@ -38,9 +39,9 @@ extension Validator {
     }
   }
 
-  private mutating func families(_ spec: ServiceSpecFields) {
+  private mutating func validateIPFamilies(_ spec: ServiceSpecFields) {
     var seen: Set<String> = []
-    eachString("ipFamilies", of: spec.json) { validator, family in
+    forEach("ipFamilies", spec.families) { validator, family in
       if family != "IPv4", family != "IPv6" {
         validator.unsupported(nil, family, ["IPv4", "IPv6"])
       }
@@ -49,7 +50,7 @@ extension Validator {
   }
 
   /// Returns false if any cluster IP is invalid, in which case further checks are skipped.
-  private mutating func addressSyntax(_ spec: ServiceSpecFields, _ value: String) -> Bool {
+  private mutating func validateAddressSyntax(_ spec: ServiceSpecFields, _ value: String) -> Bool {
     var areValid = true
     for (position, address) in spec.addresses.enumerated() {
       if position == 0, address == "None" {
@@ -60,7 +61,7 @@ extension Validator {
         }
       } else if !AddressSyntax.isAddress(address) {
         areValid = false
-        invalidAddress(address, "clusterIPs[\(position)]")
+        reportInvalidAddress(address, "clusterIPs[\(position)]")
       }
     }
     if spec.addresses.count > 2 {
@@ -77,11 +78,13 @@ public struct ServiceSpecFields {
 
   public init(_ json: JSONObject) { self.json = json }
 
-  public var type: String { json["type"]?.string ?? "" }
+  var fields: CoreV1.ServiceSpec { CoreV1.ServiceSpec(json) }
+
+  public var type: String { fields.type }
   public var ports: [JSONValue] { json["ports"]?.array ?? [] }
   /// `clusterIPs`
-  public var addresses: [String] { (json["clusterIPs"]?.array ?? []).compactMap(\.string) }
-  public var families: [String] { (json["ipFamilies"]?.array ?? []).compactMap(\.string) }
+  public var addresses: [String] { fields.clusterIPs }
+  public var families: [String] { fields.ipFamilies }
 
   /// Whether the Service has no cluster IP and resolves directly to its pods.
   public var isHeadless: Bool { addresses == ["None"] }
@@ -89,14 +92,14 @@ public struct ServiceSpecFields {
   public var needsAddress: Bool { type != "ExternalName" }
   public var needsNodePorts: Bool {
     type == "NodePort"
-      || type == "LoadBalancer" && json["allocateLoadBalancerNodePorts"]?.bool != false
+      || type == "LoadBalancer" && fields.allocateLoadBalancerNodePorts != false
   }
   public var needsHealthPort: Bool {
-    type == "LoadBalancer" && json["externalTrafficPolicy"] == "Local"
+    type == "LoadBalancer" && fields.externalTrafficPolicy == "Local"
   }
   var isExternallyAccessible: Bool {
     type == "NodePort" || type == "LoadBalancer"
-      || type == "ClusterIP" && !(json["externalIPs"]?.array ?? []).isEmpty
+      || type == "ClusterIP" && !fields.externalIPs.isEmpty
   }
 }
 

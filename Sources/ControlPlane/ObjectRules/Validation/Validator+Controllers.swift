@@ -7,70 +7,61 @@ import Objects
 extension Validator {
   // MARK: - DaemonSet
 
-  mutating func daemonSet(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
-    let template = spec["template"]?.object ?? JSONObject()
+  mutating func validateDaemonSet(_ object: JSONObject) {
+    let spec = AppsV1.DaemonSet(object).spec
+    let template = spec.template
     within("spec") { validator in
-      if let selector = spec["selector"]?.object {
-        validator.within("selector") { $0.labelSelector(selector) }
-      }
-      validator.templateMatches(spec)
-      if let selector = spec["selector"]?.object, Self.isEmpty(selector) {
-        validator.emptySelector(spec, "daemonset")
-      }
+      validator.ifObject("selector", spec.selector) { $0.validateLabelSelector($1) }
+      validator.validateTemplateMatch(spec.template, spec.selector)
+      if let selector = spec.selector { validator.validateNonemptySelector(selector, "daemonset") }
       validator.within("template") { validator in
-        validator.podTemplate(template)
-        validator.longRunningTemplate(template, "DaemonSet")
+        validator.validatePodTemplate(template)
+        validator.validateLongRunningTemplate(template, "DaemonSet")
       }
-      validator.nonnegative("minReadySeconds", of: spec)
-      validator.daemonSetStrategy(of: spec)
-      validator.nonnegative("revisionHistoryLimit", of: spec)
+      validator.validateNonnegative("minReadySeconds", spec.minReadySeconds)
+      validator.validateDaemonSetStrategy(of: spec)
+      validator.validateNonnegative("revisionHistoryLimit", spec.revisionHistoryLimit)
     }
   }
 
   /// Checks that the selector matches the template's labels. An invalid selector is reported
   /// separately.
-  private mutating func templateMatches(_ spec: JSONObject) {
-    guard let selector = try? LabelSelector(json: spec["selector"]) else { return }
-    let meta = spec["template"]?["metadata"]?.object ?? JSONObject()
-    within("template") { $0.templateLabels(meta, selectedBy: selector) }
+  mutating func validateTemplateMatch(
+    _ template: CoreV1.PodTemplateSpec, _ selector: MetaV1.LabelSelector?
+  ) {
+    guard let selector = try? LabelSelector(json: selector?.value) else { return }
+    within("template") { $0.validateTemplateLabels(template.metadata, selectedBy: selector) }
   }
 
-  static func isEmpty(_ selector: JSONObject) -> Bool {
-    (selector["matchLabels"]?.object ?? JSONObject()).isEmpty
-      && (selector["matchExpressions"]?.array ?? []).isEmpty
-  }
-
-  private mutating func emptySelector(_ spec: JSONObject, _ kind: String) {
+  mutating func validateNonemptySelector(_ selector: MetaV1.LabelSelector, _ kind: String) {
+    guard selector.matchLabels.isEmpty, selector.matchExpressions.isEmpty else { return }
     report(
-      .invalid, "selector", value: GoText.structure("v1.LabelSelector", spec["selector"]),
+      .invalid, "selector", value: GoText.structure("v1.LabelSelector", selector.value),
       "empty selector is invalid for \(kind)")
   }
 
-  private mutating func daemonSetStrategy(of spec: JSONObject) {
-    let strategy = spec["updateStrategy"]?.object ?? JSONObject()
-    switch strategy["type"]?.string ?? "" {
+  private mutating func validateDaemonSetStrategy(of spec: AppsV1.DaemonSetSpec) {
+    let strategy = spec.updateStrategy
+    switch strategy.type {
     case "OnDelete": break
     case "RollingUpdate":
-      guard let rolling = strategy["rollingUpdate"]?.object else {
+      guard let rolling = strategy.rollingUpdate else {
         return required("updateStrategy.rollingUpdate")
       }
-      within("updateStrategy") { validator in
-        validator.within("rollingUpdate") { $0.daemonSetRolling(rolling) }
-      }
+      within("updateStrategy.rollingUpdate") { $0.validateDaemonSetRollingUpdate(rolling) }
     default:
       report(
         .unsupported, "updateStrategy",
-        value: GoText.structure("apps.DaemonSetUpdateStrategy", .object(strategy)),
+        value: GoText.structure("apps.DaemonSetUpdateStrategy", strategy.value),
         Self.supported(["OnDelete", "RollingUpdate"]))
     }
   }
 
-  private mutating func daemonSetRolling(_ rolling: JSONObject) {
-    let unavailable = countOrPercent("maxUnavailable", of: rolling)
-    let surge = countOrPercent("maxSurge", of: rolling)
-    atMost100Percent("maxUnavailable", unavailable)
-    atMost100Percent("maxSurge", surge)
+  private mutating func validateDaemonSetRollingUpdate(_ rolling: AppsV1.RollingUpdateDaemonSet) {
+    let unavailable = validateCountOrPercent("maxUnavailable", rolling.maxUnavailable)
+    let surge = validateCountOrPercent("maxSurge", rolling.maxSurge)
+    validateAtMost100Percent("maxUnavailable", unavailable)
+    validateAtMost100Percent("maxSurge", surge)
     switch (Self.number(unavailable) != 0, Self.number(surge) != 0) {
     case (true, true):
       report(
@@ -82,76 +73,78 @@ extension Validator {
   }
 
   /// Rejects a percentage above 100.
-  mutating func atMost100Percent(_ field: String, _ value: IntOrString) {
+  mutating func validateAtMost100Percent(_ field: String, _ value: IntOrString) {
     guard let percent = value.percent, percent > 100 else { return }
     report(
       .invalid, field, value: GoText.intOrString(value), "must not be greater than 100%")
   }
 
-  mutating func daemonSetStatus(_ status: JSONObject) {
+  mutating func validateDaemonSetStatus(_ status: JSONObject) {
     for counter in [
       "currentNumberScheduled", "numberMisscheduled", "desiredNumberScheduled", "numberReady",
       "observedGeneration", "updatedNumberScheduled", "numberAvailable", "numberUnavailable",
       "collisionCount",
     ] {
-      nonnegative(counter, of: status)
+      validateNonnegative(counter, of: status)
     }
   }
 
   // MARK: - StatefulSet
 
-  mutating func statefulSet(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
+  mutating func validateStatefulSet(_ object: JSONObject) {
+    let spec = AppsV1.StatefulSet(object).spec
     within("spec") { validator in
-      validator.podManagement(of: spec)
-      validator.statefulSetStrategy(of: spec)
-      validator.ifObject("persistentVolumeClaimRetentionPolicy", of: spec) { validator, policy in
+      validator.validatePodManagement(of: spec)
+      validator.validateStatefulSetStrategy(of: spec)
+      validator.ifObject(
+        "persistentVolumeClaimRetentionPolicy", spec.persistentVolumeClaimRetentionPolicy
+      ) { validator, policy in
         for field in ["whenDeleted", "whenScaled"] {
-          validator.oneOf(["Delete", "Retain"], field, of: policy)
+          validator.validateOneOf(["Delete", "Retain"], field, of: policy.json)
         }
       }
-      validator.nonnegative("replicas", of: spec)
-      validator.nonnegative("minReadySeconds", of: spec)
-      validator.ifObject("ordinals", of: spec) { $0.nonnegative("start", of: $1) }
-      if let selector = spec["selector"]?.object {
-        validator.within("selector") { $0.labelSelector(selector) }
-        if Self.isEmpty(selector) { validator.emptySelector(spec, "statefulset") }
+      validator.validateNonnegative("replicas", spec.replicas)
+      validator.validateNonnegative("minReadySeconds", spec.minReadySeconds)
+      validator.ifObject("ordinals", spec.ordinals) { $0.validateNonnegative("start", $1.start) }
+      if let selector = spec.selector {
+        validator.within("selector") { $0.validateLabelSelector(selector) }
+        validator.validateNonemptySelector(selector, "statefulset")
       } else {
         validator.required("selector")
       }
-      validator.templateMatches(spec)
-      validator.each("volumeClaimTemplates", of: spec) { validator, claim, _ in
-        validator.persistentVolumeClaim(claim)
+      validator.validateTemplateMatch(spec.template, spec.selector)
+      validator.forEach("volumeClaimTemplates", spec.volumeClaimTemplates) { validator, claim in
+        validator.validatePersistentVolumeClaim(claim.json)
       }
       let template = Self.templateWithClaims(of: spec)
       validator.within("template") { validator in
-        validator.podTemplate(template)
-        validator.longRunningTemplate(template, "StatefulSet")
+        validator.validatePodTemplate(template)
+        validator.validateLongRunningTemplate(template, "StatefulSet")
       }
     }
   }
 
   /// Returns a StatefulSet's template with a volume for each claim template, and without the names
   /// that the controller replaces.
-  private static func templateWithClaims(of spec: JSONObject) -> JSONObject {
-    var template = spec["template"]?.object ?? JSONObject()
-    let names = Set(
-      (spec["volumeClaimTemplates"]?.array ?? []).compactMap { $0["metadata"]?["name"]?.string })
-    let others = (template["spec"]?["volumes"]?.array ?? []).filter {
-      !names.contains($0["name"]?.string ?? "")
+  private static func templateWithClaims(of spec: AppsV1.StatefulSetSpec) -> CoreV1.PodTemplateSpec
+  {
+    var template = spec.template
+    // A claim template without a name gets no volume.
+    let names = Set(spec.volumeClaimTemplates.compactMap { $0.metadata.json["name"]?.string })
+    let claims = names.sorted().map { name in
+      CoreV1.Volume {
+        $0.name = name
+        $0.persistentVolumeClaim = .init { $0.claimName = name }
+      }
     }
-    let claims = names.sorted().map { name -> JSONValue in
-      ["name": .string(name), "persistentVolumeClaim": ["claimName": .string(name)]]
-    }
-    template.edit("spec") { spec in
-      spec = spec.without("hostname", "subdomain")
-      spec["volumes"] = .array(others + claims)
-    }
+    template.spec.volumes = template.spec.volumes.filter { !names.contains($0.name) } + claims
+    template.spec.hostname = ""
+    template.spec.subdomain = ""
     return template
   }
 
-  private mutating func podManagement(of spec: JSONObject) {
-    switch spec["podManagementPolicy"]?.string ?? "" {
+  private mutating func validatePodManagement(of spec: AppsV1.StatefulSetSpec) {
+    switch spec.podManagementPolicy {
     case "": required("podManagementPolicy")
     case "OrderedReady", "Parallel": break
     case let policy:
@@ -159,38 +152,38 @@ extension Validator {
     }
   }
 
-  private mutating func statefulSetStrategy(of spec: JSONObject) {
-    let strategy = spec["updateStrategy"]?.object ?? JSONObject()
-    let rolling = strategy["rollingUpdate"]?.object
-    switch strategy["type"]?.string ?? "" {
+  private mutating func validateStatefulSetStrategy(of spec: AppsV1.StatefulSetSpec) {
+    let strategy = spec.updateStrategy
+    let rolling = strategy.rollingUpdate
+    switch strategy.type {
     case "": required("updateStrategy")
     case "OnDelete":
       if let rolling {
         report(
           .invalid, "updateStrategy.rollingUpdate",
-          value: GoText.structure("apps.RollingUpdateStatefulSetStrategy", .object(rolling)),
+          value: GoText.structure("apps.RollingUpdateStatefulSetStrategy", rolling.value),
           "only allowed for updateStrategy 'RollingUpdate'")
       }
     case "RollingUpdate":
-      within("updateStrategy") { validator in
-        validator.within("rollingUpdate") { $0.statefulSetRolling(rolling ?? JSONObject()) }
-      }
+      ifObject("updateStrategy.rollingUpdate", rolling) { $0.validateStatefulSetRollingUpdate($1) }
     default:
       report(
         .invalid, "updateStrategy",
-        value: GoText.structure("apps.StatefulSetUpdateStrategy", .object(strategy)),
+        value: GoText.structure("apps.StatefulSetUpdateStrategy", strategy.value),
         "must be 'RollingUpdate' or 'OnDelete'")
     }
   }
 
-  private mutating func statefulSetRolling(_ rolling: JSONObject) {
-    nonnegative("partition", of: rolling)
-    guard IntOrString(json: rolling["maxUnavailable"]) != nil else { return }
-    let unavailable = countOrPercent("maxUnavailable", of: rolling)
+  private mutating func validateStatefulSetRollingUpdate(
+    _ rolling: AppsV1.RollingUpdateStatefulSetStrategy
+  ) {
+    validateNonnegative("partition", rolling.partition)
+    guard rolling.maxUnavailable != nil else { return }
+    let unavailable = validateCountOrPercent("maxUnavailable", rolling.maxUnavailable)
     if Self.number(unavailable) == 0 {
       report(.invalid, "maxUnavailable", value: GoText.intOrString(unavailable), "cannot be 0")
     }
-    atMost100Percent("maxUnavailable", unavailable)
+    validateAtMost100Percent("maxUnavailable", unavailable)
   }
 
   private static let statefulSetImmutableMessage = """
@@ -199,7 +192,7 @@ extension Validator {
     'minReadySeconds' are forbidden
     """
 
-  mutating func statefulSetUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateStatefulSetUpdate(_ object: JSONObject, replacing old: JSONObject) {
     func immutablePart(_ object: JSONObject) -> JSONObject? {
       object["spec"]?.object?.without(
         "replicas", "ordinals", "template", "updateStrategy", "revisionHistoryLimit",
@@ -210,63 +203,65 @@ extension Validator {
     }
   }
 
-  mutating func statefulSetStatus(_ status: JSONObject) {
+  mutating func validateStatefulSetStatus(_ status: JSONObject) {
     let counters = ["readyReplicas", "currentReplicas", "updatedReplicas", "availableReplicas"]
     for counter in ["replicas"] + counters + ["observedGeneration", "collisionCount"] {
-      nonnegative(counter, of: status)
+      validateNonnegative(counter, of: status)
     }
-    let replicas = status["replicas"]?.int64 ?? 0
+    let counts = AppsV1.StatefulSetStatus(status)
     for counter in counters {
-      if let count = status[counter]?.int64, count > replicas {
+      if let count = status[counter]?.int64, count > counts.replicas {
         invalid(counter, count, "cannot be greater than status.replicas")
       }
     }
-    if let available = status["availableReplicas"]?.int64,
-      available > status["readyReplicas"]?.int64 ?? 0
-    {
+    if let available = status["availableReplicas"]?.int64, available > counts.readyReplicas {
       invalid("availableReplicas", available, "cannot be greater than status.readyReplicas")
     }
   }
 
   // MARK: - ReplicationController, PodTemplate, ControllerRevision
 
-  mutating func replicationController(_ object: JSONObject) {
+  mutating func validateReplicationController(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     let labels = spec["selector"]?.object ?? JSONObject()
     within("spec") { validator in
-      validator.nonnegative("minReadySeconds", of: spec)
+      validator.validateNonnegative("minReadySeconds", of: spec)
       if labels.isEmpty { validator.required("selector") }
-      validator.nonnegative("replicas", of: spec)
-      guard let template = spec["template"]?.object else { return validator.required("template") }
+      validator.validateNonnegative("replicas", of: spec)
+      guard let template = spec["template"]?.object.map({ CoreV1.PodTemplateSpec($0) }) else {
+        return validator.required("template")
+      }
       validator.within("template") { validator in
-        validator.controllerLabels(template, labels)
-        validator.podTemplate(template)
-        validator.longRunningTemplate(template, "ReplicationController")
+        validator.validateControllerLabels(template, labels)
+        validator.validatePodTemplate(template)
+        validator.validateLongRunningTemplate(template, "ReplicationController")
       }
     }
   }
 
-  private mutating func controllerLabels(_ template: JSONObject, _ selector: JSONObject) {
-    let labels = template["metadata"]?["labels"]
+  private mutating func validateControllerLabels(
+    _ template: CoreV1.PodTemplateSpec, _ selector: JSONObject
+  ) {
+    let labels = template.metadata.json["labels"]
     guard selector.members.contains(where: { labels?[$0.name] != $0.value }) else { return }
     report(
       .invalid, "metadata.labels", value: GoText.map(labels),
       "`selector` does not match template `labels`")
   }
 
-  mutating func podTemplateObject(_ object: JSONObject) {
-    let template = object["template"]?.object ?? JSONObject()
-    within("template") { $0.podTemplate(template) }
+  mutating func validatePodTemplateObject(_ object: JSONObject) {
+    let template = CoreV1.PodTemplateSpec(value: object["template"])
+    within("template") { $0.validatePodTemplate(template) }
   }
 
-  mutating func controllerRevision(_ object: JSONObject) {
+  mutating func validateControllerRevision(_ object: JSONObject) {
     if object["data"] == nil || object["data"]?.isNull == true {
       required("data", "data is mandatory")
     }
-    nonnegative("revision", of: object)
+    validateNonnegative("revision", AppsV1.ControllerRevision(object).revision)
   }
 
-  mutating func controllerRevisionUpdate(_ object: JSONObject, replacing old: JSONObject) {
+  mutating func validateControllerRevisionUpdate(_ object: JSONObject, replacing old: JSONObject) {
     guard object["data"] != old["data"] else { return }
     report(
       .invalid, "data", value: GoText.structure("runtime.RawExtension", object["data"]),

@@ -8,75 +8,73 @@ extension Validator {
   private static let dnsPolicies = ["ClusterFirstWithHostNet", "ClusterFirst", "Default", "None"]
 
   /// `isTemplate` is true for the spec of a pod template.
-  mutating func podSpec(_ spec: JSONObject, isTemplate: Bool) {
-    let volumes = self.volumes(of: spec)
-    containers(of: spec, volumes: volumes)
-    sleepActions(of: spec)
-    requiredOneOf(Self.restartPolicies, "restartPolicy", of: spec)
-    requiredOneOf(Self.dnsPolicies, "dnsPolicy", of: spec)
-    labels("nodeSelector", of: spec)
-    if spec["hostNetwork"]?.bool == true { hostPortsMatch(of: spec, isTemplate: isTemplate) }
-    podSecurityContext(of: spec)
-    hostUsers(of: spec)
-    ifObject("affinity", of: spec) { $0.affinity($1) }
-    dnsConfig(of: spec)
-    each("readinessGates", of: spec) { validator, gate, _ in
-      validator.labelName("conditionType", of: gate)
+  mutating func validatePodSpec(_ spec: CoreV1.PodSpec, isTemplate: Bool) {
+    let volumes = validateVolumes(of: spec)
+    validateContainers(of: spec, volumes: volumes)
+    validateSleepActions(of: spec)
+    requireOneOf(Self.restartPolicies, "restartPolicy", spec.restartPolicy)
+    requireOneOf(Self.dnsPolicies, "dnsPolicy", spec.dnsPolicy)
+    validateLabels("nodeSelector", spec.nodeSelector)
+    if spec.hostNetwork { validateHostNetworkPorts(of: spec, isTemplate: isTemplate) }
+    validatePodSecurityContext(of: spec)
+    validateHostUsers(of: spec)
+    ifObject("affinity", spec.affinity) { $0.validateAffinity($1) }
+    validateDNSConfig(of: spec)
+    forEach("readinessGates", spec.readinessGates) { validator, gate in
+      validator.validateLabelName("conditionType", gate.conditionType)
     }
-    schedulingGates(of: spec)
-    topologySpread(spec)
-    podNames(of: spec)
-    hostnameOverride(of: spec)
-    resourceClaims(of: spec)
-    if let deadline = spec["activeDeadlineSeconds"]?.int64,
-      !(1...Int64(Int32.max)).contains(deadline)
-    {
+    validateSchedulingGates(of: spec)
+    validateTopologySpread(spec)
+    validatePodNames(of: spec)
+    validateHostnameOverride(of: spec)
+    validateResourceClaims(of: spec)
+    if let deadline = spec.activeDeadlineSeconds, !(1...Int64(Int32.max)).contains(deadline) {
       invalid(
         "activeDeadlineSeconds", deadline, "must be between 1 and 2147483647, inclusive")
     }
-    tolerations(of: spec)
-    each("hostAliases", of: spec) { validator, alias, _ in
-      validator.address("ip", of: alias)
-      validator.eachString("hostnames", of: alias) {
+    validateTolerations(spec.tolerations)
+    forEach("hostAliases", spec.hostAliases) { validator, alias in
+      if !AddressSyntax.isAddress(alias.ip) { validator.reportInvalidAddress(alias.ip, "ip") }
+      validator.forEach("hostnames", alias.hostnames) {
         $0.invalid(nil, $1, NameSyntax.validateSubdomain($1))
       }
     }
-    oneOf(["Never", "PreemptLowerPriority"], "preemptionPolicy", of: spec)
-    overhead("overhead", of: spec)
-    ifObject("resources", of: spec) { $0.podResources($1, of: spec) }
-    operatingSystem(of: spec)
+    validateOneOf(["Never", "PreemptLowerPriority"], "preemptionPolicy", spec.preemptionPolicy)
+    validateOverhead("overhead", of: spec.json)
+    ifObject("resources", spec.resources) { $0.validatePodResources($1, of: spec) }
+    validateOperatingSystem(of: spec)
   }
 
   /// Validates the names of referenced nodes, accounts and classes, and the pod's hostname.
-  private mutating func podNames(of spec: JSONObject) {
+  private mutating func validatePodNames(of spec: CoreV1.PodSpec) {
     let subdomains = [
       "serviceAccountName", "nodeName", "priorityClassName", "runtimeClassName",
     ]
     for field in subdomains {
-      guard let name = spec[field]?.string, !name.isEmpty else { continue }
+      guard let name = spec.json[field]?.string, !name.isEmpty else { continue }
       invalid(field, name, NameSyntax.validateSubdomain(name))
     }
     for field in ["hostname", "subdomain"] {
-      guard let name = spec[field]?.string, !name.isEmpty else { continue }
+      guard let name = spec.json[field]?.string, !name.isEmpty else { continue }
       invalid(field, name, NameSyntax.validateLabel(name))
     }
   }
 
-  private mutating func hostnameOverride(of spec: JSONObject) {
+  private mutating func validateHostnameOverride(of spec: CoreV1.PodSpec) {
     let field = "hostnameOverride"
-    guard let name = spec[field]?.string else { return }
-    for other in ["setHostnameAsFQDN", "hostNetwork"] where spec[other] == true {
+    guard let name = spec.hostnameOverride else { return }
+    for other in ["setHostnameAsFQDN", "hostNetwork"] where spec.json[other] == true {
       forbidden(field, "may not be specified when \(other) is true")
     }
     if name.utf8.count > 64 { report(.tooLong, field, "may not be more than 64 bytes") }
     invalid(field, name, NameSyntax.validateSubdomain(name))
   }
 
-  private mutating func dnsConfig(of spec: JSONObject) {
-    let config = spec["dnsConfig"]?.object
-    if spec["dnsPolicy"]?.string == "None" {
+  private mutating func validateDNSConfig(of spec: CoreV1.PodSpec) {
+    let config = spec.dnsConfig
+    if spec.dnsPolicy == "None" {
       if let config {
-        if (config["nameservers"]?.array ?? []).isEmpty {
+        if config.nameservers.isEmpty {
           required(
             "dnsConfig.nameservers",
             "must provide at least one DNS nameserver when `dnsPolicy` is None")
@@ -87,64 +85,57 @@ extension Validator {
     }
     guard let config else { return }
     within("dnsConfig") { validator in
-      let servers = config["nameservers"]?.array ?? []
+      let servers = config.nameservers
       if servers.count > 3 {
         validator.report(
-          .invalid, "nameservers", value: GoText.list(servers.compactMap(\.string)),
+          .invalid, "nameservers", value: GoText.list(servers),
           "must not have more than 3 nameservers")
       }
-      validator.eachString("nameservers", of: config) { validator, text in
-        validator.address(text)
+      validator.forEach("nameservers", config.nameservers) { validator, text in
+        if !AddressSyntax.isAddress(text) { validator.reportInvalidAddress(text) }
       }
-      validator.each("options", of: config) { validator, option, _ in
-        if (option["name"]?.string ?? "").isEmpty {
-          validator.required(nil, "must not be empty")
-        }
+      validator.forEach("options", config.options) { validator, option in
+        if option.name.isEmpty { validator.required(nil, "must not be empty") }
       }
     }
   }
 
-  private mutating func schedulingGates(of spec: JSONObject) {
+  private mutating func validateSchedulingGates(of spec: CoreV1.PodSpec) {
     var seen: Set<String> = []
-    each("schedulingGates", of: spec) { validator, gate, _ in
-      let name = gate["name"]?.string ?? ""
-      validator.invalid(nil, name, NameSyntax.validateQualifiedName(name))
-      if !seen.insert(name).inserted { validator.duplicate(nil, name) }
+    forEach("schedulingGates", spec.schedulingGates) { validator, gate in
+      validator.invalid(nil, gate.name, NameSyntax.validateQualifiedName(gate.name))
+      if !seen.insert(gate.name).inserted { validator.duplicate(nil, gate.name) }
     }
   }
 
-  private mutating func podSecurityContext(of spec: JSONObject) {
-    ifObject("securityContext", of: spec) { validator, context in
-      for field in ["fsGroup", "runAsUser", "runAsGroup"] {
-        validator.userOrGroupID(field, of: context)
-      }
-      guard case .array(let groups)? = context["supplementalGroups"] else { return }
-      for (position, group) in groups.enumerated() {
-        guard let id = group.int64, !(0...Int64(Int32.max)).contains(id) else { continue }
-        validator.invalid("supplementalGroups[\(position)]", id, Self.idRange)
+  private mutating func validatePodSecurityContext(of spec: CoreV1.PodSpec) {
+    ifObject("securityContext", spec.securityContext) { validator, context in
+      validator.validateUserOrGroupID("fsGroup", context.fsGroup)
+      validator.validateUserOrGroupID("runAsUser", context.runAsUser)
+      validator.validateUserOrGroupID("runAsGroup", context.runAsGroup)
+      validator.forEach("supplementalGroups", context.supplementalGroups) {
+        $0.validateUserOrGroupID(nil, $1)
       }
     }
-    hostNamespaces(of: spec)
-    ifObject("securityContext", of: spec) { validator, context in
-      validator.podOnlySecurity(context)
-      validator.profiles(of: context)
+    validateHostNamespaces(of: spec)
+    ifObject("securityContext", spec.securityContext) { validator, context in
+      validator.validatePodOnlySecurity(context)
+      validator.validateProfiles(context.seccompProfile, context.appArmorProfile)
     }
   }
 
-  private static let idRange = "must be between 0 and 2147483647, inclusive"
-
-  mutating func userOrGroupID(_ field: String, of parent: JSONObject) {
-    guard let id = parent[field]?.int64, !(0...Int64(Int32.max)).contains(id) else { return }
-    invalid(field, id, Self.idRange)
+  mutating func validateUserOrGroupID(_ field: String?, _ id: Int64?) {
+    guard let id, !(0...Int64(Int32.max)).contains(id) else { return }
+    invalid(field, id, "must be between 0 and 2147483647, inclusive")
   }
 
   /// With `hostNetwork`, host ports must equal container ports. A template may leave them to the
   /// pod defaults (validatePodHostNetworkDeps).
-  private mutating func hostPortsMatch(of spec: JSONObject, isTemplate: Bool) {
-    each("containers", of: spec) { validator, container, _ in
-      validator.each("ports", of: container) { validator, port, _ in
-        let hostPort = port["hostPort"]?.int64 ?? 0
-        if hostPort == port["containerPort"]?.int64 ?? 0 || isTemplate && hostPort == 0 { return }
+  private mutating func validateHostNetworkPorts(of spec: CoreV1.PodSpec, isTemplate: Bool) {
+    forEach("containers", spec.containers) { validator, container in
+      validator.forEach("ports", container.ports) { validator, port in
+        let hostPort = port.hostPort
+        if hostPort == port.containerPort || isTemplate && hostPort == 0 { return }
         validator.invalid(
           "hostPort", hostPort,
           "must \(isTemplate ? "be 0 or " : "")match `containerPort` when `hostNetwork` is true")
@@ -152,27 +143,18 @@ extension Validator {
     }
   }
 
-  mutating func address(_ field: String, of parent: JSONObject) {
-    let text = parent[field]?.string ?? ""
-    within(field) { $0.address(text) }
-  }
-
-  private mutating func address(_ text: String) {
-    if !AddressSyntax.isAddress(text) { invalidAddress(text) }
-  }
-
   /// Validates a map of resource names to non-negative quantities.
-  mutating func quantities(_ field: String, of parent: JSONObject) {
+  mutating func validateQuantities(_ field: String, of parent: JSONObject) {
     guard case .object(let amounts)? = parent[field] else { return }
     within(field) { validator in
       for member in amounts.members {
-        validator.within(key: member.name) { $0.amount(member.value, of: member.name) }
+        validator.within(key: member.name) { $0.validateAmount(member.value, of: member.name) }
       }
     }
   }
 
   /// ValidateResourceQuantityValue.
-  mutating func amount(_ value: JSONValue, of resource: String) {
+  mutating func validateAmount(_ value: JSONValue, of resource: String) {
     guard let quantity = Quantity(json: value) else {
       return invalid(
         nil, value.string ?? value.text(),
@@ -189,19 +171,19 @@ extension Validator {
 
   // MARK: - Pods
 
-  mutating func pod(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
+  mutating func validatePod(_ object: JSONObject) {
+    let spec = CoreV1.Pod(object).spec
     within("spec") { validator in
-      validator.podSpec(spec, isTemplate: false)
-      validator.trimmedImages(of: spec)
-      validator.each("volumes", of: spec) { validator, volume, _ in
-        guard let image = volume["image"]?.object, (image["reference"]?.string ?? "").isEmpty else {
+      validator.validatePodSpec(spec, isTemplate: false)
+      validator.validateTrimmedImages(of: spec)
+      validator.forEach("volumes", spec.volumes) { validator, volume in
+        guard let image = volume.image, (image["reference"]?.string ?? "").isEmpty else {
           return
         }
         validator.required("image.reference")
       }
     }
-    deletionCost(of: object)
+    validateDeletionCost(of: object)
   }
 
   private static let deletionCost = "controller.kubernetes.io/pod-deletion-cost"
@@ -209,32 +191,23 @@ extension Validator {
   /// Validates the annotation that orders ReplicaSet scale-down
   /// (GetDeletionCostFromPodAnnotations). A plus sign and leading zeros are rejected. An unchanged
   /// value is not checked.
-  mutating func deletionCost(of object: JSONObject, replacing old: JSONObject? = nil) {
-    let former = old?["metadata"]?["annotations"]?[Self.deletionCost]
-    guard let text = object["metadata"]?["annotations"]?[Self.deletionCost]?.string,
-      former != .string(text)
+  mutating func validateDeletionCost(of object: JSONObject, replacing old: JSONObject? = nil) {
+    let former = old.flatMap { CoreV1.Pod($0).metadata.annotations[Self.deletionCost] }
+    guard let text = CoreV1.Pod(object).metadata.annotations[Self.deletionCost], text != former
     else { return }
     let isPlain = text == "0" || text.first != "0" && text.first != "+"
     if Int32(text) != nil, isPlain { return }
-    within("metadata") { validator in
-      validator.within("annotations") { validator in
-        validator.within(key: Self.deletionCost) {
-          $0.invalid(nil, text, "must be a 32bit integer")
-        }
-      }
-    }
+    invalid("metadata.annotations[\(Self.deletionCost)]", text, "must be a 32bit integer")
   }
 
   /// Validates the additional rules for a new pod (ValidatePodCreate).
-  mutating func newPod(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
+  mutating func validateNewPod(_ object: JSONObject) {
+    let spec = CoreV1.Pod(object).spec
     within("spec") { validator in
-      if !(spec["ephemeralContainers"]?.array ?? []).isEmpty {
+      if !spec.ephemeralContainers.isEmpty {
         validator.forbidden("ephemeralContainers", "cannot be set on create")
       }
-      if !(spec["schedulingGates"]?.array ?? []).isEmpty,
-        !(spec["nodeName"]?.string ?? "").isEmpty
-      {
+      if !spec.schedulingGates.isEmpty, !spec.nodeName.isEmpty {
         validator.forbidden(
           "nodeName", "cannot be set until all schedulingGates have been cleared")
       }
@@ -242,15 +215,22 @@ extension Validator {
   }
 
   /// Rejects whitespace around image names. Templates are exempt for backward compatibility.
-  private mutating func trimmedImages(of spec: JSONObject) {
-    for list in ["containers", "initContainers"] {
-      each(list, of: spec) { validator, container, _ in
-        let image = container["image"]?.string ?? ""
+  private mutating func validateTrimmedImages(of spec: CoreV1.PodSpec) {
+    for (list, containers) in spec.containerLists {
+      forEach(list, containers) { validator, container in
+        let image = container.image
         let isSpace = { (byte: UInt8?) in byte.map { $0 == 0x20 || (0x09...0x0D).contains($0) } }
         if isSpace(image.utf8.first) ?? false || isSpace(image.utf8.last) ?? false {
           validator.invalid("image", image, "must not have leading or trailing whitespace")
         }
       }
     }
+  }
+}
+
+extension CoreV1.PodSpec {
+  /// The containers and the init containers, each with the name of its field.
+  var containerLists: [(field: String, containers: [CoreV1.Container])] {
+    [("containers", containers), ("initContainers", initContainers)]
   }
 }

@@ -58,8 +58,29 @@ struct Validator {
     within(field) { body(&$0, object) }
   }
 
+  /// Runs `body` at a member, if it is set.
+  mutating func ifObject<View: ObjectView>(
+    _ field: String, _ view: View?, _ body: (inout Validator, View) -> Void
+  ) {
+    if let view { within(field) { body(&$0, view) } }
+  }
+
+  /// Runs `body` at each element of a list.
+  mutating func forEach<Element>(
+    _ field: String, _ elements: [Element], _ body: (inout Validator, Element) -> Void
+  ) {
+    guard !elements.isEmpty else { return }
+    push(.field(field))
+    for (position, element) in elements.enumerated() {
+      push(.index(position))
+      body(&self, element)
+      pop()
+    }
+    pop()
+  }
+
   /// Runs `body` for each element of a list. An element that is not an object counts as empty.
-  mutating func each(
+  mutating func forEach(
     _ field: String, of parent: JSONObject, _ body: (inout Validator, JSONObject, Int) -> Void
   ) {
     guard case .array(let elements)? = parent[field], !elements.isEmpty else { return }
@@ -73,7 +94,7 @@ struct Validator {
   }
 
   /// Runs `body` for each string in a list.
-  mutating func eachString(
+  mutating func forEachString(
     _ field: String, of parent: JSONObject, _ body: (inout Validator, String) -> Void
   ) {
     guard case .array(let elements)? = parent[field] else { return }
@@ -172,19 +193,29 @@ struct Validator {
   // MARK: - Common checks
 
   /// If the field is present, requires one of the supported values.
-  mutating func oneOf(_ supported: [String], _ field: String, of parent: JSONObject) {
-    guard let text = parent[field]?.string, !supported.contains(text) else { return }
-    unsupported(field, text, supported)
+  mutating func validateOneOf(_ supported: [String], _ field: String, _ text: String?) {
+    if let text, !supported.contains(text) { unsupported(field, text, supported) }
+  }
+
+  mutating func validateOneOf(_ supported: [String], _ field: String, of parent: JSONObject) {
+    validateOneOf(supported, field, parent[field]?.string)
   }
 
   /// Requires the field, with one of the supported values. Defaulting has normally set it.
-  mutating func requiredOneOf(_ supported: [String], _ field: String, of parent: JSONObject) {
-    let text = parent[field]?.string ?? ""
-    if text.isEmpty { required(field) } else { oneOf(supported, field, of: parent) }
+  mutating func requireOneOf(_ supported: [String], _ field: String, _ text: String?) {
+    if text?.isEmpty == false { validateOneOf(supported, field, text) } else { required(field) }
   }
 
-  mutating func nonnegative(_ field: String, of parent: JSONObject) {
-    guard let number = parent[field]?.int64, number < 0 else { return }
+  mutating func requireOneOf(_ supported: [String], _ field: String, of parent: JSONObject) {
+    requireOneOf(supported, field, parent[field]?.string)
+  }
+
+  mutating func validateNonnegative(_ field: String, of parent: JSONObject) {
+    validateNonnegative(field, parent[field]?.int64)
+  }
+
+  mutating func validateNonnegative(_ field: String, _ number: Int64?) {
+    guard let number, number < 0 else { return }
     invalid(field, number, "must be greater than or equal to 0")
   }
 
