@@ -16,7 +16,9 @@ extension StoreMember {
       let last = min(raft.commitIndex.value, applied.index.value + 16)
       for entry in raft.entries(from: applied.index.next, through: LogIndex(last)) {
         apply(entry)
-        guard !isStopped, !keySpace.isApplying, keySpace.damagedSegment == nil else { return }
+        guard !output.isStopped, !keySpace.isApplying, keySpace.damagedSegment == nil else {
+          return
+        }
         bytes += entry.payload.count
         if bytes >= configuration.limits.appliedBytesPerStep { return }
       }
@@ -35,7 +37,7 @@ extension StoreMember {
     case .empty: break
     case .configuration:
       guard let configuration = ClusterConfiguration(decoding: entry.payload) else {
-        stop(.undecodable(entry.index))
+        output.stop(.undecodable(entry.index))
         return
       }
       membership.configuration = configuration
@@ -45,11 +47,11 @@ extension StoreMember {
       do throws(KVFormatError) {
         apply(batch: try CommandBatch(decoding: entry.payload))
       } catch {
-        stop(.undecodable(entry.index))
+        output.stop(.undecodable(entry.index))
       }
     }
     // After the first entry of its term, a leader has applied all timestamps of earlier leaders.
-    if clusterClock == nil, raft.role == .leader, entry.term == raft.term, !isStopped {
+    if clusterClock == nil, raft.role == .leader, entry.term == raft.term, !output.isStopped {
       clusterClock = ClusterClock(base: keySpace.clusterMilliseconds, start: leaseClock.now)
     }
   }
@@ -66,7 +68,7 @@ extension StoreMember {
     var outcomes = AppliedOutcomes()
     let (id, keysMax) = (configuration.id, configuration.limits.deletedKeysPerStep)
     // Write the responses directly into the reply buffer, to avoid a copy.
-    swap(&outcomes.buffer, &reply.buffer)
+    swap(&outcomes.buffer, &output.reply.buffer)
     if let batch {
       appliedAt = now.instant
       counters.proposalsCommitted += UInt64(batch.commands.count)
@@ -80,14 +82,14 @@ extension StoreMember {
       keySpace.continueApplying(
         respondingTo: id, header: header, deletedKeysMax: keysMax, into: &outcomes)
     }
-    swap(&outcomes.buffer, &reply.buffer)
+    swap(&outcomes.buffer, &output.reply.buffer)
     let mayChangeMembers = batch?.commands.contains {
       $0.kind == .memberChange || $0.kind == .memberAttributes
     }
     if mayChangeMembers ?? true { membership.isChanged = true }
     // The changes that a restarted member applies again were logged by its previous process.
     if catchUp.isComplete {
-      for change in outcomes.authChanges { effects.append(.report(.authChanged(change))) }
+      for change in outcomes.authChanges { output.report(.authChanged(change)) }
     }
     sendResponses(outcomes)
   }
@@ -100,7 +102,7 @@ extension StoreMember {
       switch item.result {
       case .response(let bytes):
         switch write.client {
-        case .unary(let origin): reply.items.append(.response(origin, bytes: bytes))
+        case .unary(let origin): output.reply.items.append(.response(origin, bytes: bytes))
         case .keepAlive(let origin): respondToKeepAlive(origin, bytes)
         case .memberChange(let origin, let change): wait(for: .change(change), respondingTo: origin)
         case .overQuota: endCall(write.client, .noSpace)
@@ -119,7 +121,7 @@ extension StoreMember {
   }
 
   /// Returns a copy of a range of the reply buffer, so that the buffer is not shared.
-  func copyOfReply(_ range: Range<Int>) -> Bytes { Bytes(reply.buffer.bytes[range].array) }
+  func copyOfReply(_ range: Range<Int>) -> Bytes { Bytes(output.reply.buffer.bytes[range].array) }
 
   // MARK: - System proposals
 
@@ -192,7 +194,7 @@ extension StoreMember {
       mayCompact: clusterClock != nil && !systemProposals.isPending(.compaction, pendingWrites)
         && !keySpace.hasAlarm(.corrupt))
     guard let revision = autoCompaction.dueRevision(at: now.instant, status) else { return }
-    effects.append(.report(.autoCompactionStarted(revision: revision)))
+    output.report(.autoCompactionStarted(revision: revision))
     proposeSystemWrite(
       .compaction, .compact, CompactionRequest(revision: revision).encoded, as: .store)
   }

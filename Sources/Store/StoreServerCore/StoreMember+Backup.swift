@@ -30,13 +30,13 @@ extension StoreMember {
 
   mutating func startBackup(for read: WaitingRead) {
     guard backups.count < OpenBackup.countMax else {
-      return reply.items.append(.end(read.origin, .tooManyRequests))
+      return output.end(read.origin, .tooManyRequests)
     }
     do throws(KVError) {
       let writer = try keySpace.startBackup(identity: read.identity)
       backups.append(OpenBackup(origin: read.origin, writer: writer))
     } catch {
-      reply.items.append(.end(read.origin, error.status))
+      output.end(read.origin, error.status)
     }
   }
 
@@ -51,12 +51,10 @@ extension StoreMember {
       remaining = remaining.dropFirst(response.blob.count)
       response.remainingBytes = backup.writer.remainingBytes + UInt64(remaining.count)
       response.version = configuration.storageVersion
-      let start = reply.buffer.count
-      response.encode(into: &reply.buffer)
-      reply.items.append(.message(backup.origin, bytes: start..<reply.buffer.count))
+      output.stream(response, to: backup.origin)
     }
     if backup.writer.isFinished {
-      reply.items.append(.end(backup.origin, .ok))
+      output.end(backup.origin, .ok)
     } else {
       backups.append(backup)
     }
@@ -72,7 +70,7 @@ extension StoreMember {
     func isExpired(_ backup: OpenBackup) -> Bool {
       backup.congestedSince.map { now - $0 >= OpenBackup.readTimeout } ?? false
     }
-    reply.items += backups.filter(isExpired).map { .end($0.origin, .backupNotRead) }
+    output.reply.items += backups.filter(isExpired).map { .end($0.origin, .backupNotRead) }
     backups.removeAll(where: isExpired)
   }
 }

@@ -20,14 +20,14 @@ extension StoreMember {
     }
     guard !defragmenting.isEmpty, !keySpace.hasPendingCompaction else { return }
     // etcd's Defragment response is empty.
-    reply.items += defragmenting.map { .response($0, bytes: 0..<0) }
+    output.reply.items += defragmenting.map { .response($0, bytes: 0..<0) }
     defragmenting = []
   }
 
   /// Requests a checkpoint, because rewritten segments stay in memory and their old files on disk
   /// until the next one. An idle store would wait a long time for that.
   private mutating func finishCompaction() {
-    effects.append(.report(.compacted(revision: keySpace.compactRevision)))
+    output.report(.compacted(revision: keySpace.compactRevision))
     let current = Set(keySpace.segments)
     if !checkpoint.stored.segments.allSatisfy(current.contains) { checkpoint.isRequested = true }
   }

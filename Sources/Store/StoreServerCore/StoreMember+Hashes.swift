@@ -13,9 +13,9 @@ extension StoreMember {
     guard var hash = hashes.popFirst() else { return }
     hash.reading.advance(bytesMax: configuration.limits.readBytesPerStep)
     guard hash.reading.isFinished else { return hashes.prepend(hash) }
-    let start = reply.buffer.count
-    hash.reading.write(header: header, into: &reply.buffer)
-    reply.items.append(.response(hash.origin, bytes: start..<reply.buffer.count))
+    let start = output.reply.buffer.count
+    hash.reading.write(header: header, into: &output.reply.buffer)
+    output.respond(to: hash.origin, from: start)
   }
 
   mutating func abandonHash(of origin: RequestOrigin) {

@@ -150,7 +150,7 @@ extension StoreMember {
     if let wakeTime = proposalQueue.wakeTime, wakeTime > now.instant { return }
     let due = since + Self.batchingDelayMax
     proposalQueue.wakeTime = due
-    effects.append(.wake(at: due))
+    output.emit(.wake(at: due))
   }
 
   private mutating func proposeQueued() {
@@ -194,7 +194,7 @@ extension StoreMember {
     while !proposalQueue.isEmpty {
       let commands = proposalQueue.prefix(bytesMax: configuration.limits.batchBytesMax)
       for index in commands.indices { pendingWrites.setSent(commands[index], in: raft.term) }
-      send(forwards.frame(commands, in: raft.term), to: leader)
+      output.send(forwards.frame(commands, in: raft.term), to: leader)
       proposalQueue.removeFirst(commands.count)
     }
   }
@@ -230,7 +230,7 @@ extension StoreMember {
 
   private mutating func sendRejection(_ requests: [UInt64], of term: Term, to peer: NodeID) {
     guard !requests.isEmpty else { return }
-    send(PeerFrame.forwardRejected(term: term, requests: requests), to: peer)
+    output.send(.forwardRejected(term: term, requests: requests), to: peer)
   }
 
   /// Requeues the writes of earlier terms that are not in the log, because they can never be
@@ -269,13 +269,13 @@ extension StoreMember {
   mutating func expire(_ read: WaitingRead) {
     counters.readsFailed += 1
     if case .lockQueue = read.query { return failLockCall(read.origin, .timedOut) }
-    reply.items.append(.end(read.origin, .timedOut))
+    output.end(read.origin, .timedOut)
   }
 
   mutating func endCall(_ client: PendingWrites.Client, _ status: EtcdStatus) {
     switch client {
     case .unary(let origin), .memberChange(let origin, _), .authenticate(let origin, _):
-      reply.items.append(.end(origin, status))
+      output.end(origin, status)
     case .overQuota(let inner): endCall(inner, status)
     case .lock(let origin): failLockCall(origin, status)
     case .keepAlive(let origin): endKeepAlive(origin, status)

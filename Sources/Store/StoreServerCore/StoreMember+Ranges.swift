@@ -58,13 +58,13 @@ extension StoreMember {
   mutating func serveRange(_ read: WaitingRead, _ request: RangeRequest) {
     if request.rangeEnd.isEmpty || request.countOnly {
       if case .rangeStream = read.query { return streamImmediately(read, request) }
-      let start = reply.buffer.count
+      let start = output.reply.buffer.count
       do throws(KVError) {
         try keySpace.range(
-          request, identity: read.identity, header: header, into: &reply.buffer)
-        reply.items.append(.response(read.origin, bytes: start..<reply.buffer.count))
+          request, identity: read.identity, header: header, into: &output.reply.buffer)
+        output.respond(to: read.origin, from: start)
       } catch {
-        reply.items.append(.end(read.origin, error.status))
+        output.end(read.origin, error.status)
       }
       return
     }
@@ -81,12 +81,12 @@ extension StoreMember {
     do throws(KVError) {
       try keySpace.range(request, identity: read.identity, header: header, into: &response)
     } catch {
-      return reply.items.append(.end(read.origin, error.status))
+      return output.end(read.origin, error.status)
     }
-    let start = reply.buffer.count
-    reply.buffer.write(bytes: response.take(), field: 1)
-    reply.items.append(.message(read.origin, bytes: start..<reply.buffer.count))
-    reply.items.append(.end(read.origin, .ok))
+    let start = output.reply.buffer.count
+    output.reply.buffer.write(bytes: response.take(), field: 1)
+    output.reply.items.append(.message(read.origin, bytes: start..<output.reply.buffer.count))
+    output.end(read.origin, .ok)
   }
 
   private mutating func startRange(_ read: WaitingRead, _ request: RangeRequest, in lane: Int) {
@@ -94,7 +94,7 @@ extension StoreMember {
     do throws(KVError) {
       reading = try keySpace.startRange(request, identity: read.identity, header: header)
     } catch {
-      reply.items.append(.end(read.origin, error.status))
+      output.end(read.origin, error.status)
       return
     }
     for _ in 0..<OpenRanges.initialSlices where !reading.isFinished {
@@ -120,7 +120,7 @@ extension StoreMember {
 
   private mutating func continueRanges(in lane: Int, keysMax: Int, bytesMax: Int) {
     ranges.keysRead = 0
-    let start = reply.buffer.count
+    let start = output.reply.buffer.count
     repeat {
       if ranges.lanes[lane].open.count < OpenRanges.openMax,
         let next = ranges.lanes[lane].waiting.popFirst()
@@ -136,7 +136,7 @@ extension StoreMember {
       } else {
         ranges.lanes[lane].open.append(open)
       }
-    } while ranges.keysRead < keysMax && reply.buffer.count - start < bytesMax
+    } while ranges.keysRead < keysMax && output.reply.buffer.count - start < bytesMax
   }
 
   // MARK: - Sending
@@ -152,13 +152,13 @@ extension StoreMember {
     guard result.byteCount <= configuration.limits.readBytesPerStep / 4 else {
       var announcement = ReplyBatch()
       announcement.items = [.longResponse(origin, byteCount: result.byteCount)]
-      effects.append(.reply(announcement))
+      output.emit(.reply(announcement))
       return ranges.sending.append(
         OpenRanges.PendingResponse(origin: origin, result: result, isStream: false))
     }
-    let start = reply.buffer.count
-    result.write(into: &reply.buffer)
-    reply.items.append(.response(origin, bytes: start..<reply.buffer.count))
+    let start = output.reply.buffer.count
+    result.write(into: &output.reply.buffer)
+    output.respond(to: origin, from: start)
   }
 
   /// Sends one part of each of the next large responses. Each part has its own small buffer, which
@@ -181,7 +181,7 @@ extension StoreMember {
       } else {
         ranges.sending.append(next)
       }
-      effects.append(.reply(part))
+      output.emit(.reply(part))
     }
   }
 

@@ -12,10 +12,10 @@ extension StoreMember {
 
   /// Serves the reads that are ready at the applied index, up to the limit for one step.
   mutating func serveReads() {
-    let start = reply.buffer.count
+    let start = output.reply.buffer.count
     ranges.keysRead = 0
     var servedCount = 0
-    while reply.buffer.count - start < configuration.limits.readBytesPerStep,
+    while output.reply.buffer.count - start < configuration.limits.readBytesPerStep,
       ranges.keysRead < OpenRanges.keysPerMemberStep, let read = reads.next(applied: applied.index)
     {
       if servedCount.isMultiple(of: KeySpace.prefetchedKeysMax) {
@@ -42,7 +42,7 @@ extension StoreMember {
   }
 
   private mutating func serveRead(_ read: WaitingRead) {
-    let start = reply.buffer.count
+    let start = output.reply.buffer.count
     let header = self.header
     do throws(KVError) {
       switch read.query {
@@ -51,23 +51,25 @@ extension StoreMember {
       case .transaction(let request):
         counters.readOnlyTransactions += 1
         try keySpace.readOnlyTransaction(
-          request, identity: read.identity, header: header, into: &reply.buffer)
+          request, identity: read.identity, header: header, into: &output.reply.buffer)
       case .leaseTimeToLive(let request):
         try keySpace.leaseTimeToLive(
           request, identity: read.identity, clusterMilliseconds: estimatedMilliseconds,
-          header: header, into: &reply.buffer)
+          header: header, into: &output.reply.buffer)
       case .leases:
-        try keySpace.leaseLeases(identity: read.identity, header: header, into: &reply.buffer)
+        try keySpace.leaseLeases(
+          identity: read.identity, header: header, into: &output.reply.buffer)
       case .alarms(let request):
         // etcd lists alarms through its log, which `etcdctl endpoint health` relies on.
-        if let stall = stalls.stall { return reply.items.append(.end(read.origin, stall.status)) }
+        if let stall = stalls.stall { return output.end(read.origin, stall.status) }
         try keySpace.alarms(
-          request, adding: peerAlarms, identity: read.identity, header: header, into: &reply.buffer)
+          request, adding: peerAlarms, identity: read.identity, header: header,
+          into: &output.reply.buffer)
       case .members:
-        memberListResponse.encode(into: &reply.buffer)
+        memberListResponse.encode(into: &output.reply.buffer)
       case .certificateRoles:
         try keySpace.certificateRolesGet(
-          identity: read.identity, header: header, into: &reply.buffer)
+          identity: read.identity, header: header, into: &output.reply.buffer)
       case .hashKV(let request):
         let reading = try keySpace.startHashKV(request, identity: read.identity)
         return hashes.append(OpenHash(origin: read.origin, reading: reading))
@@ -75,23 +77,24 @@ extension StoreMember {
         let reading = try keySpace.startHash(identity: read.identity)
         return hashes.append(OpenHash(origin: read.origin, reading: reading))
       case .auth(let query):
-        try keySpace.respond(query, identity: read.identity, header: header, into: &reply.buffer)
+        try keySpace.respond(
+          query, identity: read.identity, header: header, into: &output.reply.buffer)
       case .authenticate(let request): return try startAuthentication(request, for: read.origin)
       case .password(let job): return try startPasswordHashing(job, for: read)
       case .downgrade(let request):
         try keySpace.authorize(.administrator, read.identity)
-        return reply.items.append(.end(read.origin, request.errorStatus))
+        return output.end(read.origin, request.errorStatus)
       case .status:
         if keySpace.isAuthEnabled { try keySpace.authorize(.authenticated, read.identity) }
-        statusResponse(header).encode(into: &reply.buffer)
+        statusResponse(header).encode(into: &output.reply.buffer)
       case .defragment:
         try keySpace.startDefragmentation(identity: read.identity)
         return defragmenting.append(read.origin)
       }
-      reply.items.append(.response(read.origin, bytes: start..<reply.buffer.count))
+      output.respond(to: read.origin, from: start)
     } catch {
-      reply.buffer.truncate(to: start)
-      reply.items.append(.end(read.origin, error.status))
+      output.reply.buffer.truncate(to: start)
+      output.end(read.origin, error.status)
     }
   }
 

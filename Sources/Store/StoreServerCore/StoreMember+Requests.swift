@@ -62,7 +62,7 @@ extension StoreMember {
   private mutating func reject(_ origin: RequestOrigin, _ method: Method, _ status: EtcdStatus) {
     if method == .watch { return endWatches(origin, status) }
     if method == .leaseKeepAlive { return endKeepAlive(origin, status) }
-    reply.items.append(.end(origin, status))
+    output.end(origin, status)
   }
 
   private mutating func dispatch(
@@ -179,7 +179,7 @@ extension StoreMember {
   /// Sends the response to an applied renewal. `bytes` is its range in the reply buffer.
   mutating func respondToKeepAlive(_ origin: RequestOrigin, _ bytes: Range<Int>) {
     guard var stream = streams.keepAlives[origin] else { return }
-    reply.items.append(.message(origin, bytes: bytes))
+    output.reply.items.append(.message(origin, bytes: bytes))
     stream.pending -= 1
     if stream.pending == 0, stream.isHalfClosed {
       endKeepAlive(origin, .ok)
@@ -190,7 +190,7 @@ extension StoreMember {
 
   mutating func endKeepAlive(_ origin: RequestOrigin, _ status: EtcdStatus) {
     streams.keepAlives[origin] = nil
-    reply.items.append(.end(origin, status))
+    output.end(origin, status)
   }
 
   /// Ends the stream once all its renewals have responses. A stream without messages has no entry.

@@ -57,7 +57,7 @@ extension StoreMember {
   /// Only reports the offer. The peer fetches the data, and Raft repeats the offer until it is
   /// installed.
   mutating func reportSnapshotOffer(_ metadata: SnapshotMetadata, to peer: NodeID) {
-    effects.append(.report(.snapshotOffered(to: peer, metadata.last.index)))
+    output.report(.snapshotOffered(to: peer, metadata.last.index))
   }
 
   /// Responds to a fetch request with some chunks of the latest checkpoint.
@@ -74,11 +74,11 @@ extension StoreMember {
       content = servedSegment(file)
     }
     guard let content, offset < UInt64(content.count) else {
-      send(PeerFrame.snapshotExpired(snapshot: snapshot), to: peer)
+      output.send(.snapshotExpired(snapshot: snapshot), to: peer)
       return
     }
     for frame in configuration.limits.chunks(of: content, named: file, from: offset, in: index) {
-      send(frame, to: peer)
+      output.send(frame, to: peer)
     }
   }
 
@@ -118,7 +118,7 @@ extension StoreMember {
       snapshot: receiving.manifest?.snapshot.last.index ?? receiving.offered.last.index,
       file: receiving.missing.first.map { Bytes($0.fileName) } ?? Bytes(),
       offset: UInt64(receiving.buffer.count))
-    send(frame, to: receiving.source)
+    output.send(frame, to: receiving.source)
   }
 
   mutating func receiveChunk(_ chunk: SnapshotChunk, from peer: NodeID) {
@@ -177,7 +177,8 @@ extension StoreMember {
       snapshots.collected[segment] = .bytes(bytes)
       snapshots.writing.append(segment)
       checkpoint.files.insert(segment)
-      submit(Array(configuration.writeOperations(bytes, as: segment).joined()), .snapshotSegment)
+      output.submit(
+        Array(configuration.writeOperations(bytes, as: segment).joined()), .snapshotSegment)
     }
     snapshots.receiving = receiving
     if receiving.missing.isEmpty { installSnapshot() } else { fetchNextChunks() }
@@ -219,14 +220,14 @@ extension StoreMember {
     receiving.isInstalling = true
     snapshots.receiving = receiving
     manifest.durableFloor = log.durable
-    submit(configuration.writeOperations(manifest), .snapshotManifest)
+    output.submit(configuration.writeOperations(manifest), .snapshotManifest)
   }
 
   mutating func snapshotSegmentWritten() {
     let wasPaused = snapshots.writing.count == SnapshotTransfer.writingMax
     // Encrypted files cannot be memory-mapped.
     if let id = snapshots.writing.popFirst(), configuration.encryption.current == nil {
-      effects.append(.report(.segmentReceived(id, CheckpointManifest.file(id))))
+      output.report(.segmentReceived(id, CheckpointManifest.file(id)))
     }
     if wasPaused, let receiving = snapshots.receiving,
       receiving.manifest == nil || !receiving.missing.isEmpty
@@ -253,9 +254,9 @@ extension StoreMember {
       installed = try restore(manifest)
     } catch {
       guard case .wrongSegment(let id) = error, case .mapped? = snapshots.collected[id] else {
-        return stop(.undecodable(snapshot.last.index))
+        return output.stop(.undecodable(snapshot.last.index))
       }
-      return stop(.damaged(CheckpointManifest.file(id)))
+      return output.stop(.damaged(CheckpointManifest.file(id)))
     }
     snapshots = SnapshotTransfer()
     if snapshot.last.index <= applied.index {
@@ -280,7 +281,7 @@ extension StoreMember {
     adoptCheckpoint(stored)
     checkpoint.logBytesAtStart = log.flushedBytes
     stepRaft(.snapshotInstalled(snapshot))
-    effects.append(.report(.snapshotInstalled(snapshot.last.index)))
+    output.report(.snapshotInstalled(snapshot.last.index))
   }
 
   /// Builds the key space of a manifest from the collected segments.

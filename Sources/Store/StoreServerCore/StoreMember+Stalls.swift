@@ -6,11 +6,12 @@ extension StoreMember {
     let before = stalls.stall
     let needsEntry = stalls.tick(
       StallDetector.Observation(
-        diskRequest: diskQueue.oldest, commitIndex: raft.commitIndex, lastIndex: raft.lastIndex,
+        diskRequest: output.oldestSubmission, commitIndex: raft.commitIndex,
+        lastIndex: raft.lastIndex,
         hasLeader: raft.leader != nil, isLeader: raft.role == .leader))
     if needsEntry { _ = proposeBatch([]) }
     if stalls.stall != before {
-      effects.append(.report(.stallChanged(stalls.stall)))
+      output.report(.stallChanged(stalls.stall))
     } else if stalls.stall == .ownDisk, raft.role == .leader {
       // Wait one tick after new requests are first rejected, so that pending writes still get a
       // response.

@@ -21,10 +21,10 @@ extension StoreMember {
     _ request: WatchRequest, for origin: RequestOrigin, as identity: ClientIdentity?
   ) {
     let stream = streams.watchStream(of: origin)
-    writeWatches { member, output in
+    writeWatches { member, responses in
       member.keySpace.watch(
         stream: stream, request: request, identity: identity, now: member.now.instant,
-        header: member.header, into: &output)
+        header: member.header, into: &responses)
     }
   }
 
@@ -37,7 +37,7 @@ extension StoreMember {
   mutating func endWatches(_ origin: RequestOrigin, _ status: EtcdStatus) {
     catchUp.watches.removeAll { $0.origin == origin }
     closeWatches(origin)
-    reply.items.append(.end(origin, status))
+    output.end(origin, status)
   }
 
   mutating func setWatchCongested(_ origin: RequestOrigin, _ isCongested: Bool) {
@@ -53,10 +53,10 @@ extension StoreMember {
     }
     let limits = configuration.limits
     keySpace.watchFragmentBytes = limits.requestBytesMax
-    writeWatches { member, output in
+    writeWatches { member, responses in
       member.isWatchBacklogged = member.keySpace.pumpWatches(
         bytesMax: limits.watchBytesPerStep, now: member.now.instant,
-        progressPeriod: limits.watchProgressPeriod, header: member.header, into: &output)
+        progressPeriod: limits.watchProgressPeriod, header: member.header, into: &responses)
     }
   }
 
@@ -64,17 +64,17 @@ extension StoreMember {
   private mutating func writeWatches(
     _ body: (inout StoreMember, inout WatchOutput) -> Void
   ) {
-    var output = WatchOutput()
-    swap(&output.buffer, &reply.buffer)
-    body(&self, &output)
-    swap(&output.buffer, &reply.buffer)
-    counters.watchEvents += UInt64(output.eventCount)
-    for item in output.items {
+    var responses = WatchOutput()
+    swap(&responses.buffer, &output.reply.buffer)
+    body(&self, &responses)
+    swap(&responses.buffer, &output.reply.buffer)
+    counters.watchEvents += UInt64(responses.eventCount)
+    for item in responses.items {
       guard let origin = streams.origin(ofWatchStream: item.stream) else { continue }
       if !lockCalls.isEmpty, lockCalls[origin] != nil {
         lockWatchResponded(copyOfReply(item.bytes), for: origin)
       } else {
-        reply.items.append(.message(origin, bytes: item.bytes))
+        output.reply.items.append(.message(origin, bytes: item.bytes))
       }
     }
   }

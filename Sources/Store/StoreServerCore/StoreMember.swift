@@ -33,7 +33,6 @@ public struct StoreMember: ~Copyable, Core {
   var now: Moment
   /// The deadline of requests that arrive in the current step.
   private(set) var requestDeadline = Instant(nanoseconds: 0)
-  var isStopped = false
   /// Whether the current step has had a tick, so that timeouts must be checked.
   private var isExpiryDue = false
 
@@ -69,14 +68,12 @@ public struct StoreMember: ~Copyable, Core {
   var heldMessages = Deque<HeldMessage>()
   var lastPersistRequested = PersistSequence.zero
   var lastPersistCompleted = PersistSequence.zero
-  var diskQueue = DiskQueue()
   var checkpoint: CheckpointState
   var snapshots = SnapshotTransfer()
   /// Generates IDs, such as those of leases for which the client specified none.
   var random: PRNG
 
-  var effects: [MemberEffect] = []
-  var reply = ReplyBatch()
+  var output = MemberOutput()
   var counters = MemberCounters()
   /// Whether watchers have more events than the last step could send.
   var isWatchBacklogged = false
@@ -104,18 +101,19 @@ public struct StoreMember: ~Copyable, Core {
   public mutating func step(
     _ events: [MemberEvent], at moment: Moment, into effects: inout [MemberEffect]
   ) {
-    guard !isStopped else { return }
+    guard !output.isStopped else { return }
     now = moment
     leaseClock.advance(
       to: moment.instant, raft: raft, hasLeases: keySpace.leaseCount > 0,
       configuration: configuration)
     requestDeadline = moment.instant + configuration.requestTimeout
-    swap(&effects, &self.effects)
-    let firstEffect = self.effects.count
-    for event in events where !isStopped { handle(event) }
+    output.beginStep(with: &effects)
+    for event in events where !output.isStopped { handle(event) }
     finishStep()
-    discardEffectsIfDamaged(from: firstEffect)
-    swap(&effects, &self.effects)
+    if let segment = keySpace.damagedSegment {
+      output.discardStep(stoppingFor: .damaged(CheckpointManifest.file(segment)))
+    }
+    output.endStep(into: &effects)
   }
 
   private mutating func handle(_ event: MemberEvent) {
@@ -141,11 +139,11 @@ public struct StoreMember: ~Copyable, Core {
       raiseAlarm(forDamaged: peer)
       proposeReplacement(of: peer)
     case .verificationFailed(let file): fileFailedVerification(file)
-    case .diskFailed(_, .notFound(let file)): stop(.damaged(file))
+    case .diskFailed(_, .notFound(let file)): output.stop(.damaged(file))
     case .diskCompleted(let token): diskCompleted(token)
     case .diskFailed(_, let error):
       log.failed()
-      stop(.disk(error))
+      output.stop(.disk(error))
     case .transferLeadership: transferLeadership()
     }
   }
@@ -153,7 +151,7 @@ public struct StoreMember: ~Copyable, Core {
   /// Whether work was deferred to keep the step short. If so, deliver `.resume` after other pending
   /// events.
   public var hasBacklog: Bool {
-    !isStopped
+    !output.isStopped
       && (applied.index < raft.commitIndex || keySpace.isApplying
         || reads.isReady(applied: applied.index) || ranges.hasWork || !hashes.isEmpty
         || isWatchBacklogged || isCompactionDue || hasBackupToSend
@@ -165,13 +163,7 @@ public struct StoreMember: ~Copyable, Core {
   private mutating func emitAppliedMark() {
     guard applied != lastMarked, catchUp.isComplete else { return }
     lastMarked = applied
-    effects.append(.mark(AppliedMark(applied)))
-  }
-
-  mutating func stop(_ reason: StopReason) {
-    guard !isStopped else { return }
-    isStopped = true
-    effects.append(.stop(reason))
+    output.emit(.mark(AppliedMark(applied)))
   }
 
   private mutating func tick() {
@@ -196,10 +188,10 @@ public struct StoreMember: ~Copyable, Core {
   /// Does the work at the end of every step. Replication is emitted before the local disk write,
   /// and responses last.
   private mutating func finishStep() {
-    if !isStopped { continueHashCheck() }
-    guard !isStopped else { return }
+    if !output.isStopped { continueHashCheck() }
+    guard !output.isStopped else { return }
     applyCommitted()
-    guard !isStopped, keySpace.damagedSegment == nil else { return }
+    guard !output.isStopped, keySpace.damagedSegment == nil else { return }
     // Expire after applying, so that a write that commits in the step of its deadline gets its
     // result.
     if isExpiryDue { expireRequests() }
@@ -214,12 +206,9 @@ public struct StoreMember: ~Copyable, Core {
     let queued = (pendingWrites.nextNumber, reads.addedCount)
     if !keySpace.isApplying { serveKeySpace() }
     hasLateRequests = queued != (pendingWrites.nextNumber, reads.addedCount)
-    if !reply.isEmpty {
-      effects.append(.reply(reply))
-      reply = reply.nextBatch
-    }
+    output.flushReply()
     raftFrames.clearCache()
-    if membership.isRemoved { stop(.removed) }
+    if membership.isRemoved { output.stop(.removed) }
   }
 
   /// Does one step's share of all work that reads the key space.
@@ -250,11 +239,11 @@ public struct StoreMember: ~Copyable, Core {
             sequence: request.sequence, hardState: request.hardState,
             entries: configuration.encrypted(request.entries)))
       case .send(let message):
-        effects.append(.send(raftFrames.frame(message), to: message.to))
+        output.emit(.send(raftFrames.frame(message), to: message.to))
       case .sendAfterPersist(let message):
         let frame = raftFrames.frame(message)
         if lastPersistRequested <= lastPersistCompleted {
-          effects.append(.send(frame, to: message.to))
+          output.emit(.send(frame, to: message.to))
         } else if heldMessages.count < Self.heldMessagesMax {
           heldMessages.append(
             HeldMessage(sequence: lastPersistRequested, peer: message.to, frame: frame))
@@ -281,12 +270,8 @@ public struct StoreMember: ~Copyable, Core {
     }
   }
 
-  mutating func send(_ frame: PeerFrame, to peer: NodeID) {
-    effects.append(.send([frame.encoded()], to: peer))
-  }
-
   private mutating func handleRoleChange(_ change: RoleChange) {
-    effects.append(.report(.roleChanged(change)))
+    output.report(.roleChanged(change))
     if change.leader != nil, change.leader != counters.lastLeader {
       counters.leaderChanges += 1
       counters.lastLeader = change.leader
@@ -302,11 +287,11 @@ public struct StoreMember: ~Copyable, Core {
     do throws(PeerFrameError) {
       frame = try PeerFrame(decoding: bytes)
     } catch {
-      effects.append(.report(.malformedFrame(from: peer, error)))
+      output.report(.malformedFrame(from: peer, error))
       return
     }
     guard !membership.peers.removed.contains(peer) else {
-      if frame != .removed { send(.removed, to: peer) }
+      if frame != .removed { output.send(.removed, to: peer) }
       return
     }
     membership.liveness.received(from: peer)
@@ -322,7 +307,7 @@ public struct StoreMember: ~Copyable, Core {
       if case .heartbeat(let acknowledged, _) = message.body, acknowledged > raft.lastIndex,
         message.term >= raft.term
       {
-        return stop(.rolledBack(acknowledged: acknowledged, actual: raft.lastIndex))
+        return output.stop(.rolledBack(acknowledged: acknowledged, actual: raft.lastIndex))
       }
       stepRaft(.received(message))
     case .forward(let incarnation, let number, let term, let commands):
@@ -353,7 +338,7 @@ public struct StoreMember: ~Copyable, Core {
     case .damaged: raiseAlarm(forDamaged: peer)
     case .hashRequest(let point): receiveHashRequest(point, from: peer)
     case .hashResponse(let point, let hash): receive(hash: hash, at: point, from: peer)
-    case .ping(let number): send(.pong(number), to: peer)
+    case .ping(let number): output.send(.pong(number), to: peer)
     case .pong(let number): receivePong(number, from: peer)
     case .removed: membership.isRemoved = true
     }
@@ -374,7 +359,7 @@ public struct StoreMember: ~Copyable, Core {
     do throws(WALError) {
       guard var operations = try log.flush() else { return }
       operations.append(LogEnd.update(to: log.end))
-      submit(operations, .log)
+      output.submit(operations, .log)
       prepareSpare()
     } catch {
       preconditionFailure("a member whose log failed has stopped")
@@ -383,15 +368,11 @@ public struct StoreMember: ~Copyable, Core {
 
   /// Submits the next write of a spare segment, if one is needed.
   private mutating func prepareSpare() {
-    if let operations = log.prepareSpare() { submit(operations, .spare) }
-  }
-
-  mutating func submit(_ operations: [DiskOperation], _ purpose: DiskQueue.Purpose) {
-    effects.append(.disk(operations, diskQueue.begin(purpose)))
+    if let operations = log.prepareSpare() { output.submit(operations, .spare) }
   }
 
   private mutating func diskCompleted(_ token: DiskToken) {
-    switch diskQueue.end(token) {
+    switch output.completeSubmission(token) {
     case .log:
       rollbackDetector.durableTerm = log.hardState.term
       if let sequence = log.completed() {
@@ -412,41 +393,8 @@ public struct StoreMember: ~Copyable, Core {
   private mutating func sendHeldMessages() {
     while let message = heldMessages.first, message.sequence <= lastPersistCompleted {
       _ = heldMessages.popFirst()
-      effects.append(.send(message.frame, to: message.peer))
+      output.emit(.send(message.frame, to: message.peer))
     }
-  }
-}
-
-/// The outstanding disk submissions, in order.
-struct DiskQueue {
-  enum Purpose {
-    case log
-    case spare
-    case checkpoint
-    case snapshotSegment
-    case snapshotManifest
-    /// Cleanup, such as recycling segments or removing files, which nothing waits for.
-    case housekeeping
-  }
-
-  private var outstanding = Deque<(token: DiskToken, purpose: Purpose)>()
-  private var next: UInt64 = 1
-
-  var oldest: DiskToken? { outstanding.first?.token }
-
-  mutating func begin(_ purpose: Purpose) -> DiskToken {
-    let token = DiskToken(next)
-    next += 1
-    outstanding.append((token, purpose))
-    return token
-  }
-
-  /// Completes the oldest submission. Traps if the disk completes out of order or twice.
-  mutating func end(_ token: DiskToken) -> Purpose {
-    guard let first = outstanding.popFirst(), first.token == token else {
-      preconditionFailure("submissions complete in order")
-    }
-    return first.purpose
   }
 }
 

@@ -45,7 +45,7 @@ extension StoreMember {
     _ kind: AuthChange.Kind, _ body: Bytes, _ identity: ClientIdentity?, for origin: RequestOrigin
   ) {
     if kind == .enable, wouldLockOutComponents {
-      return reply.items.append(.end(origin, .componentsWithoutRoles))
+      return output.end(origin, .componentsWithoutRoles)
     }
     let change = AuthChange(kind, request: body, secret: configuration.proposedTokenSecret)
     propose(.auth, change.encoded, identity, for: .unary(origin))
@@ -90,7 +90,7 @@ extension StoreMember {
   /// Requests a password hash, but only for an administrator, because hashing is expensive.
   mutating func startPasswordHashing(_ job: PasswordJob, for read: WaitingRead) throws(KVError) {
     try keySpace.authorize(.administrator, read.identity)
-    effects.append(.password(job))
+    output.emit(.password(job))
   }
 
   /// Requests the verification of a password against the current state.
@@ -106,7 +106,7 @@ extension StoreMember {
       return propose(.auth, offer.encoded, .store, for: .authenticate(origin, request))
     }
     let work = PasswordJob.Work.verify(user: user, hash: hash, revision: keySpace.authRevision)
-    effects.append(
+    output.emit(
       .password(PasswordJob(origin: origin, password: Bytes(request.password), work: work)))
   }
 

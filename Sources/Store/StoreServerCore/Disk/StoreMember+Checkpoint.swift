@@ -78,7 +78,7 @@ extension StoreMember {
     guard var inProgress = checkpoint.inProgress, !inProgress.isSubmitted else { return }
     inProgress.isSubmitted = true
     if let operations = inProgress.pendingWrites.popFirst() {
-      submit(operations, .checkpoint)
+      output.submit(operations, .checkpoint)
     } else if let segment = inProgress.missing.popFirst() {
       guard let bytes = keySpace.segment(segment) else {
         guard keySpace.damagedSegment == nil else { return }
@@ -93,12 +93,14 @@ extension StoreMember {
       for operations in configuration.writeOperations(bytes, as: segment) {
         inProgress.pendingWrites.append(operations)
       }
-      if let operations = inProgress.pendingWrites.popFirst() { submit(operations, .checkpoint) }
+      if let operations = inProgress.pendingWrites.popFirst() {
+        output.submit(operations, .checkpoint)
+      }
     } else {
       var manifest = inProgress.manifest
       manifest.durableFloor = log.durable
       inProgress.isManifestSubmitted = true
-      submit(configuration.writeOperations(manifest), .checkpoint)
+      output.submit(configuration.writeOperations(manifest), .checkpoint)
     }
     checkpoint.inProgress = inProgress
   }
@@ -119,8 +121,7 @@ extension StoreMember {
     adoptCheckpoint(inProgress.stored)
     stepRaft(.compacted(through: index))
     let bytes = inProgress.stored.segments.reduce(0) { $0 + $1.length }
-    effects.append(
-      .report(.checkpointed(index, bytes: bytes + UInt64(inProgress.manifest.state.count))))
+    output.report(.checkpointed(index, bytes: bytes + UInt64(inProgress.manifest.state.count)))
   }
 
   /// Makes this the current checkpoint, and releases the log before it and the unused segment
@@ -136,7 +137,7 @@ extension StoreMember {
     if !operations.isEmpty { operations.append(.syncDirectory(MemberDirectory.checkpoints)) }
     checkpoint.files = needed
     operations += log.release(through: stored.snapshot.last.index)
-    if !operations.isEmpty { submit(operations, .housekeeping) }
+    if !operations.isEmpty { output.submit(operations, .housekeeping) }
   }
 
   // MARK: - Mapped files

@@ -35,15 +35,7 @@ extension StoreMember {
   mutating func fileFailedVerification(_ path: FilePath) {
     // A snapshot transfer may overwrite segment files. The next pass checks them again.
     if snapshots.receiving != nil, path.directory == MemberDirectory.checkpoints { return }
-    if storedFiles.contains(where: { $0.path == path }) { stop(.damaged(path)) }
-  }
-
-  /// Discards the effects of a step that has read damaged data, as a crash before the step would.
-  mutating func discardEffectsIfDamaged(from first: Int) {
-    guard let segment = keySpace.damagedSegment else { return }
-    effects.removeSubrange(first...)
-    isStopped = true
-    effects.append(.stop(.damaged(CheckpointManifest.file(segment))))
+    if storedFiles.contains(where: { $0.path == path }) { output.stop(.damaged(path)) }
   }
 
   /// Writes the log and a checkpoint from memory, after a stop for `StopReason.damaged`. Blocks.
@@ -51,7 +43,7 @@ extension StoreMember {
   /// No earlier disk submission may still be running. A mapped segment has no copy in memory, so
   /// it stays damaged.
   public mutating func rewriteFiles(on disk: any Disk) throws(MemberError) {
-    precondition(isStopped, "files are rewritten only after a stop")
+    precondition(output.isStopped, "files are rewritten only after a stop")
     if keySpace.isApplying, keySpace.damagedSegment == nil {
       var outcomes = AppliedOutcomes()
       keySpace.continueApplying(
@@ -86,7 +78,7 @@ extension StoreMember {
   mutating func raiseAlarm(forDamaged peer: NodeID) {
     guard membership.memberList[peer] != nil, !damagedPeers.contains(peer) else { return }
     damagedPeers.append(peer)
-    effects.append(.report(.peerDamaged(peer)))
+    output.report(.peerDamaged(peer))
   }
 
   mutating func clearAlarm(forDamaged peer: NodeID) {

@@ -81,7 +81,9 @@ extension StoreMember {
     {
       return endHashRound(isConfirmed: false)
     }
-    for peer in peers where round.hashes[peer] == nil { send(.hashRequest(round.point), to: peer) }
+    for peer in peers where round.hashes[peer] == nil {
+      output.send(.hashRequest(round.point), to: peer)
+    }
   }
 
   /// A request that cannot be served yet is dropped; the sender repeats it.
@@ -121,7 +123,9 @@ extension StoreMember {
   }
 
   private mutating func respond(hash: UInt64, at point: HashPoint, to member: NodeID) {
-    guard member == configuration.id else { return send(.hashResponse(point, hash), to: member) }
+    guard member == configuration.id else {
+      return output.send(.hashResponse(point, hash), to: member)
+    }
     receive(hash: hash, at: point, from: member)
   }
 
@@ -140,7 +144,7 @@ extension StoreMember {
       if majority == local {
         endHashRound(isConfirmed: true)
       } else {
-        stop(.diverged(revision: point.revision))
+        output.stop(.diverged(revision: point.revision))
       }
     } else if hashes.count == voters.count {
       // No majority shows which data is correct, so writes stop until an operator decides.
@@ -154,7 +158,7 @@ extension StoreMember {
   private mutating func endHashRound(isConfirmed: Bool) {
     if let round = hashCheck.round.take(), let local = round.hashes[configuration.id] {
       for peer in round.hashes.keys.sorted() where round.hashes[peer] != local {
-        effects.append(.report(.hashMismatch(peer, revision: round.point.revision)))
+        output.report(.hashMismatch(peer, revision: round.point.revision))
       }
     }
     let period = configuration.limits.hashCheckPeriod

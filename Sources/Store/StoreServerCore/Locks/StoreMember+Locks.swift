@@ -24,7 +24,7 @@ extension StoreMember {
       // A ResignRequest is a ProclaimRequest without the value.
       let request: ProclaimRequest = try RequestCheck.decode(body)
       guard let leader = request.leader else {
-        return reply.items.append(.end(origin, .leaderKeyMissing))
+        return output.end(origin, .leaderKeyMissing)
       }
       write =
         method == .proclaim
@@ -166,14 +166,12 @@ extension StoreMember {
 
   mutating func finishLockCall(_ origin: RequestOrigin, with response: some ProtobufMessage) {
     lockCalls[origin] = nil
-    let start = reply.buffer.count
-    response.encode(into: &reply.buffer)
-    reply.items.append(.response(origin, bytes: start..<reply.buffer.count))
+    output.respond(to: origin, with: response)
   }
 
   mutating func failLockCall(_ origin: RequestOrigin, _ status: EtcdStatus) {
     guard lockCalls[origin] != nil else { return }
-    reply.items.append(.end(origin, status.forLockService))
+    output.end(origin, status.forLockService)
     leave(origin)
   }
 

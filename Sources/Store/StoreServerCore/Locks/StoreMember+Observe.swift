@@ -47,8 +47,6 @@ extension StoreMember {
     guard let leader else { return }
     var header = header
     header.revision = revision
-    let start = reply.buffer.count
-    LeaderResponse(header: header, kv: leader).encode(into: &reply.buffer)
-    reply.items.append(.message(origin, bytes: start..<reply.buffer.count))
+    output.stream(LeaderResponse(header: header, kv: leader), to: origin)
   }
 }

@@ -22,7 +22,7 @@ extension StoreMember {
   }
 
   mutating func sendBootstrapCheck(to peer: NodeID) {
-    send(PeerFrame.bootstrapCheck, to: peer)
+    output.send(.bootstrapCheck, to: peer)
   }
 
   /// Queries the peers that have not responded yet.
@@ -40,13 +40,13 @@ extension StoreMember {
 
   mutating func respondToBootstrapCheck(from peer: NodeID) {
     let isKnown = keySpace.memberAttributes.contains { $0.member == peer }
-    send(PeerFrame.bootstrapCheckResponse(isKnown: isKnown), to: peer)
+    output.send(.bootstrapCheckResponse(isKnown: isKnown), to: peer)
   }
 
   mutating func handleBootstrapCheckResponse(from peer: NodeID, isKnown: Bool) {
     guard bootstrapCheck.hasEmptyLog, membership.memberList[peer] != nil else { return }
     if isKnown {
-      stop(.alreadyBootstrapped)
+      output.stop(.alreadyBootstrapped)
     } else {
       bootstrapCheck.clearedBy.insert(peer)
     }

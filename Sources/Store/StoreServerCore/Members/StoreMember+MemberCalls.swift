@@ -14,10 +14,10 @@ extension StoreMember {
     let change = try decodeChange(requestedBy: method, body)
     let needsURLs = change.action == .add || change.action == .update
     if needsURLs, !MemberURL.areValid(change.member.peerURLs) {
-      return reply.items.append(.end(origin, .invalidMemberURLs))
+      return output.end(origin, .invalidMemberURLs)
     }
     guard isSupportedByAllMembers(change) else {
-      return reply.items.append(.end(origin, .notCapable))
+      return output.end(origin, .notCapable)
     }
     propose(.memberChange, change.encoded, identity, for: .memberChange(origin, change))
   }
@@ -77,9 +77,9 @@ extension StoreMember {
   ) throws(KVError) {
     try keySpace.authorize(.administrator, identity)
     let target = NodeID(try RequestCheck.decode(body, as: MoveLeaderRequest.self).targetID)
-    guard raft.role == .leader else { return reply.items.append(.end(origin, .notLeader)) }
+    guard raft.role == .leader else { return output.end(origin, .notLeader) }
     guard raft.configuration.voters.contains(target) else {
-      return reply.items.append(.end(origin, .badLeaderTransferee))
+      return output.end(origin, .badLeaderTransferee)
     }
     stepRaft(.transferLeadership(to: target))
     wait(for: .leader(target), respondingTo: origin)
@@ -98,11 +98,11 @@ extension StoreMember {
     membership.pendingChanges = []
     for pendingChange in all {
       if isReached(pendingChange.goal) {
-        let start = reply.buffer.count
-        reply.buffer.write(response(to: pendingChange.goal))
-        reply.items.append(.response(pendingChange.origin, bytes: start..<reply.buffer.count))
+        let start = output.reply.buffer.count
+        output.reply.buffer.write(response(to: pendingChange.goal))
+        output.respond(to: pendingChange.origin, from: start)
       } else if pendingChange.deadline <= now.instant {
-        reply.items.append(.end(pendingChange.origin, .timedOut))
+        output.end(pendingChange.origin, .timedOut)
       } else {
         membership.pendingChanges.append(pendingChange)
       }

@@ -67,7 +67,9 @@ extension StoreMember {
 
   /// Sends the replicated member list to a peer. If one exists, every member supports its format.
   mutating func sendMemberList(to peer: NodeID) {
-    if membership.memberList.version > 0 { send(.memberList(membership.memberList), to: peer) }
+    if membership.memberList.version > 0 {
+      output.send(.memberList(membership.memberList), to: peer)
+    }
   }
 
   mutating func advanceMembership() {
@@ -88,9 +90,9 @@ extension StoreMember {
     let peers = recomputePeers()
     guard peers != before else { return }
     for id in peers.removed where !before.removed.contains(id) && id != configuration.id {
-      send(.removed, to: id)
+      output.send(.removed, to: id)
     }
-    effects.append(.peers(peers))
+    output.emit(.peers(peers))
     guard peers.memberList.version > before.memberList.version else { return }
     for member in peers.members where member.id != configuration.id.value {
       sendMemberList(to: NodeID(member.id))

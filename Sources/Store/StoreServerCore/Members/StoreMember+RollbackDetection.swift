@@ -36,7 +36,7 @@ extension StoreMember {
     {
       exchangeWatermarks(with: peer)
       guard exchanges % RollbackDetector.exchangesPerPing == 1 else { continue }
-      send(.ping(UInt64(bitPattern: now.instant.nanoseconds)), to: peer)
+      output.send(.ping(UInt64(bitPattern: now.instant.nanoseconds)), to: peer)
     }
   }
 
@@ -45,7 +45,7 @@ extension StoreMember {
     let position = DiskPosition(
       term: rollbackDetector.durableTerm, index: min(raft.commitIndex, raft.durableIndex))
     let own = DiskWatermark(incarnation: rollbackDetector.startup.incarnation, position: position)
-    send(
+    output.send(
       .watermarks(
         own, startup: rollbackDetector.startup,
         receiver: rollbackDetector.peerWatermarks[peer] ?? .empty), to: peer)
@@ -64,7 +64,7 @@ extension StoreMember {
       return rollbackDetector.peerWatermarks.record(watermark, of: peer, startedAt: startup)
     }
     let (acknowledged, actual) = (own.position.index, rollbackDetector.startup.position.index)
-    stop(
+    output.stop(
       bootstrapCheck.hasEmptyLog
         ? .alreadyBootstrapped : .rolledBack(acknowledged: acknowledged, actual: actual))
   }
@@ -73,14 +73,14 @@ extension StoreMember {
     guard rollbackDetector.peerWatermarks.isChanged else { return }
     rollbackDetector.nextWrite = now.instant + configuration.limits.watermarkWritePeriod
     let members = membership.memberList.members.map { NodeID($0.id) }
-    submit(rollbackDetector.peerWatermarks.write(keeping: members), .housekeeping)
+    output.submit(rollbackDetector.peerWatermarks.write(keeping: members), .housekeeping)
   }
 
   mutating func receivePong(_ sent: UInt64, from peer: NodeID) {
     let (nanoseconds, isForged) = now.instant.nanoseconds.subtractingReportingOverflow(
       Int64(bitPattern: sent))
     guard !isForged, nanoseconds >= 0 else { return }
-    effects.append(.report(.roundTrip(to: peer, .nanoseconds(nanoseconds))))
+    output.report(.roundTrip(to: peer, .nanoseconds(nanoseconds)))
   }
 
   /// Proposes a new member ID for a member that has stopped with outdated data and requested one.
