@@ -13,10 +13,10 @@ extension StoreMember {
   /// Serves the reads that are ready at the applied index, up to the limit for one step.
   mutating func serveReads() {
     let start = output.reply.buffer.count
-    ranges.keysRead = 0
+    ranges.resetKeyBudget()
     var servedCount = 0
     while output.reply.buffer.count - start < configuration.limits.readBytesPerStep,
-      ranges.keysRead < OpenRanges.keysPerMemberStep, let read = reads.next(applied: applied.index)
+      ranges.hasKeyBudget, let read = reads.next(applied: applied.index)
     {
       if servedCount.isMultiple(of: KeySpace.prefetchedKeysMax) {
         keySpace.prefetch(reads.nextKeys(countMax: KeySpace.prefetchedKeysMax))
@@ -32,13 +32,33 @@ extension StoreMember {
         serveRange(read, request)
       } else if case .lockQueue = read.query {
         checkLockQueue(for: read.origin)
-      } else if case .backup = read.query {
-        startBackup(for: read)
       } else {
         serveRead(read)
       }
     }
-    if ranges.hasWork { continueRanges() }
+    if ranges.hasWork { ranges.advance(reading: &keySpace, header: header, into: &output) }
+  }
+
+  /// Serves a single-key or count-only range immediately, and any other range in slices.
+  private mutating func serveRange(_ read: WaitingRead, _ request: RangeRequest) {
+    guard request.rangeEnd.isEmpty || request.countOnly else {
+      return ranges.add((read, request), reading: &keySpace, header: header, into: &output)
+    }
+    let start = output.reply.buffer.count
+    do throws(KVError) {
+      guard case .rangeStream = read.query else {
+        try keySpace.range(
+          request, identity: read.identity, header: header, into: &output.reply.buffer)
+        return output.respond(to: read.origin, from: start)
+      }
+      var response = ByteBuffer()
+      try keySpace.range(request, identity: read.identity, header: header, into: &response)
+      output.reply.buffer.write(bytes: response.take(), field: 1)
+      output.reply.items.append(.message(read.origin, bytes: start..<output.reply.buffer.count))
+      output.end(read.origin, .ok)
+    } catch {
+      output.end(read.origin, error.status)
+    }
   }
 
   private mutating func serveRead(_ read: WaitingRead) {
@@ -46,7 +66,7 @@ extension StoreMember {
     let header = self.header
     do throws(KVError) {
       switch read.query {
-      case .key, .range, .rangeStream, .backup, .lockQueue:
+      case .key, .range, .rangeStream, .lockQueue:
         preconditionFailure("these are answered elsewhere")
       case .transaction(let request):
         counters.readOnlyTransactions += 1
@@ -71,11 +91,13 @@ extension StoreMember {
         try keySpace.certificateRolesGet(
           identity: read.identity, header: header, into: &output.reply.buffer)
       case .hashKV(let request):
-        let reading = try keySpace.startHashKV(request, identity: read.identity)
-        return hashes.append(OpenHash(origin: read.origin, reading: reading))
+        return hashes.add(
+          try keySpace.startHashKV(request, identity: read.identity), for: read.origin)
       case .hash:
-        let reading = try keySpace.startHash(identity: read.identity)
-        return hashes.append(OpenHash(origin: read.origin, reading: reading))
+        return hashes.add(try keySpace.startHash(identity: read.identity), for: read.origin)
+      case .backup:
+        guard !backups.isFull else { return output.end(read.origin, .tooManyRequests) }
+        return backups.add(try keySpace.startBackup(identity: read.identity), for: read.origin)
       case .auth(let query):
         try keySpace.respond(
           query, identity: read.identity, header: header, into: &output.reply.buffer)

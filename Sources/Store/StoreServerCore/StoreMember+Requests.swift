@@ -17,18 +17,18 @@ extension StoreMember {
       catchUp.watches.removeAll { $0.origin == origin }
       closeWatches(origin)
       if !lockCalls.isEmpty { abandonLockCall(origin) }
-      if ranges.count > 0 { abandonRange(of: origin) }
-      abandonHash(of: origin)
-      backups.removeAll { $0.origin == origin }
-    case .congested(let origin):
-      setWatchCongested(origin, true)
-      setBackupCongested(origin, true)
-      setResponseCongested(origin, true)
-    case .writable(let origin):
-      setWatchCongested(origin, false)
-      setBackupCongested(origin, false)
-      setResponseCongested(origin, false)
+      if ranges.count > 0 { ranges.abandon(origin, in: &keySpace) }
+      hashes.abandon(origin)
+      backups.abandon(origin)
+    case .congested(let origin): setCongested(origin, true)
+    case .writable(let origin): setCongested(origin, false)
     }
+  }
+
+  private mutating func setCongested(_ origin: RequestOrigin, _ isCongested: Bool) {
+    if let stream = streams.watches[origin] { keySpace.setCongested(stream: stream, isCongested) }
+    backups.setCongested(origin, since: isCongested ? now.instant : nil)
+    ranges.setCongested(origin, isCongested)
   }
 
   /// Validates a request and queues it, or rejects it.

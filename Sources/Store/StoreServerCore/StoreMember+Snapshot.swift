@@ -266,7 +266,7 @@ extension StoreMember {
       stepRaft(.compacted(through: snapshot.last.index))
       return
     }
-    restartRanges()
+    ranges.requeueAll(in: &keySpace)
     // Watches continue in the new state without a gap, or are cancelled.
     swap(&installed, &keySpace)
     hashCheck.invalidate(before: snapshot.last.index)

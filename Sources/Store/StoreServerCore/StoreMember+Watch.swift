@@ -40,11 +40,6 @@ extension StoreMember {
     output.end(origin, status)
   }
 
-  mutating func setWatchCongested(_ origin: RequestOrigin, _ isCongested: Bool) {
-    guard let stream = streams.watches[origin] else { return }
-    keySpace.setCongested(stream: stream, isCongested)
-  }
-
   /// Sends events to watchers, up to the limit for one step.
   mutating func pumpWatches() {
     guard keySpace.watchStreamCount > 0 else {

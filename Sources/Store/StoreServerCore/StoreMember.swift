@@ -43,11 +43,11 @@ public struct StoreMember: ~Copyable, Core {
   /// The term for which the queued writes of other members were forwarded.
   var forwardedTerm = Term.zero
   var reads = ReadQueue()
-  var ranges = OpenRanges()
-  var backups: [OpenBackup] = []
+  var ranges: OpenRanges
+  var backups = OpenBackups()
   /// The clients that wait for a defragmentation to finish.
   var defragmenting: [RequestOrigin] = []
-  var hashes = Deque<OpenHash>()
+  var hashes = OpenHashes()
   var hashCheck = HashCheck()
   var damagedPeers: [NodeID] = []
   /// The cluster clock, which is set while this member is the leader and may propose.
@@ -153,8 +153,8 @@ public struct StoreMember: ~Copyable, Core {
   public var hasBacklog: Bool {
     !output.isStopped
       && (applied.index < raft.commitIndex || keySpace.isApplying
-        || reads.isReady(applied: applied.index) || ranges.hasWork || !hashes.isEmpty
-        || isWatchBacklogged || isCompactionDue || hasBackupToSend
+        || reads.isReady(applied: applied.index) || ranges.hasWork || hashes.count > 0
+        || isWatchBacklogged || isCompactionDue || backups.hasWork
         || !hashCheck.computations.isEmpty || hasLateRequests)
   }
 
@@ -173,7 +173,7 @@ public struct StoreMember: ~Copyable, Core {
     stepRaft(.tick)
     campaignEarly()
     isExpiryDue = true
-    expireBackups()
+    backups.expire(at: now.instant, into: &output)
     requeueRejected()
     releaseHeldWrites()
     detectStalls()
@@ -214,8 +214,8 @@ public struct StoreMember: ~Copyable, Core {
   /// Does one step's share of all work that reads the key space.
   private mutating func serveKeySpace() {
     serveReads()
-    continueHashes()
-    continueBackups()
+    hashes.advance(bytesMax: configuration.limits.readBytesPerStep, header: header, into: &output)
+    backups.advance(storageVersion: configuration.storageVersion, into: &output)
     continueCompaction()
     advanceCheckpoint()
     pumpWatches()

@@ -73,6 +73,7 @@ extension StoreMember {
     stalls = StallDetector(
       timeoutTicks: max(
         configuration.electionTicks, 1_000 / Int(max(1, configuration.heartbeat.milliseconds))))
+    ranges = OpenRanges(bytesPerStep: configuration.limits.readBytesPerStep)
     appliedAt = time.instant
     now = time
     // Each process starts at a random multiple of 2^32, so its request numbers do not overlap those

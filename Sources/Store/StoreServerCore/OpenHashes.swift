@@ -1,0 +1,29 @@
+import Base
+import EtcdAPI
+import KVStore
+
+/// The hashes that clients are waiting for. They are computed sequentially, one slice per step.
+struct OpenHashes {
+  private var hashes = Deque<(origin: RequestOrigin, reading: IncrementalHash)>()
+
+  var count: Int { hashes.count }
+
+  mutating func add(_ reading: IncrementalHash, for origin: RequestOrigin) {
+    hashes.append((origin, reading))
+  }
+
+  mutating func advance(bytesMax: Int, header: ResponseHeader, into output: inout MemberOutput) {
+    guard var hash = hashes.popFirst() else { return }
+    hash.reading.advance(bytesMax: bytesMax)
+    guard hash.reading.isFinished else { return hashes.prepend(hash) }
+    let start = output.reply.buffer.count
+    hash.reading.write(header: header, into: &output.reply.buffer)
+    output.respond(to: hash.origin, from: start)
+  }
+
+  mutating func abandon(_ origin: RequestOrigin) {
+    for _ in 0..<hashes.count {
+      if let hash = hashes.popFirst(), hash.origin != origin { hashes.append(hash) }
+    }
+  }
+}

@@ -1,0 +1,206 @@
+import Base
+import EtcdAPI
+import KVStore
+import Protobuf
+
+/// The range requests that take more than one step. They continue at the revision at which they
+/// started. A large response is written in parts, as fast as its client reads it.
+struct OpenRanges {
+  typealias Query = (read: WaitingRead, request: RangeRequest)
+
+  private struct PendingResponse {
+    let origin: RequestOrigin
+    var result: RangeResult
+    /// Whether each part is a separate message of a RangeStream call.
+    let isStream: Bool
+  }
+
+  /// A queue for ranges of one size class, so that short ranges do not wait for long ones.
+  private struct Lane {
+    var open = Deque<(query: Query, reading: IncrementalRangeRead)>()
+    /// The ranges that wait for an open range to finish.
+    var waiting = Deque<Query>()
+
+    var count: Int { open.count + waiting.count }
+  }
+
+  /// The maximum number of open ranges per lane. Each delays compaction.
+  private static let openMax = 4
+  /// The maximum number of keys to read for a range in the first lane. Longer ranges use the
+  /// second.
+  private static let shortKeysMax = 2048
+  /// The number of keys read in one slice of a range, and in one step of the member.
+  private static let keysPerSlice = 256
+  private static let keysPerMemberStep = 8192
+  /// The slices that are read when a range starts, enough for a list page of 500 keys.
+  private static let initialSlices = 4
+  private static let partsPerStep = 4
+
+  private let bytesPerStep: Int
+  private var lanes = [Lane(), Lane()]
+  /// The number of keys read in the current phase of the step.
+  private var keysRead = 0
+  /// The large responses whose clients are reading, in round-robin order.
+  private var sending = Deque<PendingResponse>()
+  /// The large responses whose clients have stopped reading. Never iterated.
+  private var congested: [RequestOrigin: PendingResponse] = [:]
+
+  init(bytesPerStep: Int) { self.bytesPerStep = bytesPerStep }
+
+  var count: Int { lanes[0].count + lanes[1].count + sending.count + congested.count }
+  var hasWork: Bool { count > congested.count }
+  /// Whether more ranges may start in this step.
+  var hasKeyBudget: Bool { keysRead < Self.keysPerMemberStep }
+
+  mutating func resetKeyBudget() { keysRead = 0 }
+
+  /// Starts a range, or queues it if its lane is full.
+  mutating func add(
+    _ query: Query, reading keySpace: inout KeySpace, header: ResponseHeader,
+    into output: inout MemberOutput
+  ) {
+    let lane = keySpace.keysToRead(for: query.request) <= Self.shortKeysMax ? 0 : 1
+    if lanes[lane].open.count < Self.openMax, lanes[lane].waiting.isEmpty {
+      start(query, in: lane, &keySpace, header, &output)
+    } else {
+      lanes[lane].waiting.append(query)
+    }
+  }
+
+  private mutating func start(
+    _ query: Query, in lane: Int, _ keySpace: inout KeySpace, _ header: ResponseHeader,
+    _ output: inout MemberOutput
+  ) {
+    var reading: IncrementalRangeRead
+    do throws(KVError) {
+      reading = try keySpace.startRange(
+        query.request, identity: query.read.identity, header: header)
+    } catch {
+      return output.end(query.read.origin, error.status)
+    }
+    for _ in 0..<Self.initialSlices where !reading.isFinished {
+      keySpace.continueRange(&reading, keysMax: Self.keysPerSlice)
+    }
+    keysRead += reading.scannedKeyCount
+    guard !reading.isFinished else { return send(reading.response, for: query.read, &output) }
+    lanes[lane].open.append((query, reading))
+  }
+
+  /// Continues reading the open ranges and sending large responses. Busy lanes share the step's
+  /// budget.
+  mutating func advance(
+    reading keySpace: inout KeySpace, header: ResponseHeader, into output: inout MemberOutput
+  ) {
+    let busy = lanes.indices.filter { lanes[$0].count > 0 }
+    for lane in busy {
+      keysRead = 0
+      let firstByte = output.reply.buffer.count
+      repeat {
+        if lanes[lane].open.count < Self.openMax, let next = lanes[lane].waiting.popFirst() {
+          start(next, in: lane, &keySpace, header, &output)
+          continue
+        }
+        guard var open = lanes[lane].open.popFirst() else { break }
+        keySpace.continueRange(&open.reading, keysMax: Self.keysPerSlice)
+        keysRead += Self.keysPerSlice
+        if open.reading.isFinished {
+          send(open.reading.response, for: open.query.read, &output)
+        } else {
+          lanes[lane].open.append(open)
+        }
+      } while keysRead < Self.keysPerMemberStep / busy.count
+        && output.reply.buffer.count - firstByte < bytesPerStep / busy.count
+    }
+    sendParts(&output)
+  }
+
+  // MARK: - Sending
+
+  private mutating func send(
+    _ result: RangeResult, for read: WaitingRead, _ output: inout MemberOutput
+  ) {
+    var result = result
+    let origin = read.origin
+    if case .rangeStream = read.query {
+      result.moveHeaderToEnd()
+      return sending.append(PendingResponse(origin: origin, result: result, isStream: true))
+    }
+    guard result.byteCount <= bytesPerStep / 4 else {
+      var announcement = ReplyBatch()
+      announcement.items = [.longResponse(origin, byteCount: result.byteCount)]
+      output.emit(.reply(announcement))
+      return sending.append(PendingResponse(origin: origin, result: result, isStream: false))
+    }
+    let start = output.reply.buffer.count
+    result.write(into: &output.reply.buffer)
+    output.respond(to: origin, from: start)
+  }
+
+  /// Sends one part of each of the next large responses. Each part has its own small buffer, which
+  /// the allocator can reuse, whereas a large one would need new pages every time.
+  private mutating func sendParts(_ output: inout MemberOutput) {
+    for _ in 0..<min(Self.partsPerStep, sending.count) {
+      guard var next = sending.popFirst() else { return }
+      var part = ReplyBatch()
+      next.result.write(bytesMax: bytesPerStep / Self.partsPerStep / 2, into: &part.buffer)
+      if next.isStream {
+        let response = part.buffer.take()
+        part.buffer.write(bytes: response, field: 1)
+        part.items = [.message(next.origin, bytes: 0..<part.buffer.count)]
+      } else {
+        part.items = [.part(next.origin, bytes: 0..<part.buffer.count)]
+      }
+      if next.result.isWritten {
+        part.items.append(.end(next.origin, .ok))
+      } else {
+        sending.append(next)
+      }
+      output.emit(.reply(part))
+    }
+  }
+
+  mutating func setCongested(_ origin: RequestOrigin, _ isCongested: Bool) {
+    guard let response = removeResponse(for: origin) else { return }
+    if isCongested { congested[origin] = response } else { sending.append(response) }
+  }
+
+  private mutating func removeResponse(for origin: RequestOrigin) -> PendingResponse? {
+    var found = congested.removeValue(forKey: origin)
+    for _ in 0..<sending.count {
+      guard let next = sending.popFirst() else { break }
+      if next.origin == origin { found = next } else { sending.append(next) }
+    }
+    return found
+  }
+
+  // MARK: - Interruptions
+
+  mutating func abandon(_ origin: RequestOrigin, in keySpace: inout KeySpace) {
+    _ = removeResponse(for: origin)
+    for lane in lanes.indices {
+      for _ in 0..<lanes[lane].waiting.count {
+        guard let next = lanes[lane].waiting.popFirst() else { break }
+        if next.read.origin != origin { lanes[lane].waiting.append(next) }
+      }
+      for _ in 0..<lanes[lane].open.count {
+        guard let open = lanes[lane].open.popFirst() else { break }
+        if open.query.read.origin == origin {
+          keySpace.abandonRange(open.reading)
+        } else {
+          lanes[lane].open.append(open)
+        }
+      }
+    }
+  }
+
+  /// Requeues the open ranges before a snapshot replaces the state, so that they restart on the new
+  /// one.
+  mutating func requeueAll(in keySpace: inout KeySpace) {
+    for lane in lanes.indices {
+      while let open = lanes[lane].open.popLast() {
+        keySpace.abandonRange(open.reading)
+        lanes[lane].waiting.prepend(open.query)
+      }
+    }
+  }
+}
