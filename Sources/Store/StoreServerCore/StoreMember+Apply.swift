@@ -207,26 +207,3 @@ extension StoreMember {
     propose(kind, body, identity, for: .system)
   }
 }
-
-/// The writes that a member has proposed itself. At most one per topic is pending.
-struct SystemProposals {
-  enum Topic: Int {
-    case attributes
-    case roles
-    case alarm
-    case compaction
-    case replacement
-  }
-
-  private var numbers: [UInt64?] = [nil, nil, nil, nil, nil]
-  /// The number of ticks with a leader but without certificate roles.
-  var ticksWithoutRoles = 0
-
-  mutating func record(_ topic: Topic, number: UInt64) {
-    numbers[topic.rawValue] = number
-  }
-
-  func isPending(_ topic: Topic, _ pending: PendingWrites) -> Bool {
-    numbers[topic.rawValue].map { pending.contains($0) } ?? false
-  }
-}

@@ -40,8 +40,6 @@ public struct StoreMember: ~Copyable, Core {
   var proposalQueue = ProposalQueue()
   var heldWrites: [HeldWrite] = []
   var forwards: ForwardTracker
-  /// The term for which the queued writes of other members were forwarded.
-  var forwardedTerm = Term.zero
   var reads = ReadQueue()
   var ranges: OpenRanges
   var backups = OpenBackups()
@@ -63,11 +61,8 @@ public struct StoreMember: ~Copyable, Core {
   var rollbackDetector: RollbackDetector
   var earlyCampaign: EarlyCampaign?
 
-  var raftFrames = RaftFrames()
-  /// The Raft messages that wait for a persist request to become durable.
-  var heldMessages = Deque<HeldMessage>()
-  var lastPersistRequested = PersistSequence.zero
-  var lastPersistCompleted = PersistSequence.zero
+  private var raftFrames = RaftFrames()
+  private var heldMessages = HeldMessages()
   var checkpoint: CheckpointState
   var snapshots = SnapshotTransfer()
   /// Generates IDs, such as those of leases for which the client specified none.
@@ -82,18 +77,8 @@ public struct StoreMember: ~Copyable, Core {
   var systemProposals = SystemProposals()
   var catchUp: CatchUp
   /// The entry of the last `AppliedMark` that was emitted.
-  var lastMarked = EntryID.zero
+  private var lastMarked = EntryID.zero
   var autoCompaction: AutoCompaction
-
-  /// Further messages are dropped. Raft tolerates that, and a hung disk must not exhaust the
-  /// memory.
-  private static let heldMessagesMax = 100_000
-
-  struct HeldMessage {
-    let sequence: PersistSequence
-    let peer: NodeID
-    let frame: [Bytes]
-  }
 
   // MARK: - Events
 
@@ -174,7 +159,7 @@ public struct StoreMember: ~Copyable, Core {
     campaignEarly()
     isExpiryDue = true
     backups.expire(at: now.instant, into: &output)
-    requeueRejected()
+    proposalQueue.requeueDeferred(at: now.instant)
     releaseHeldWrites()
     detectStalls()
     tickCatchUp()
@@ -233,7 +218,7 @@ public struct StoreMember: ~Copyable, Core {
     for effect in raftEffects {
       switch effect {
       case .persist(let request):
-        lastPersistRequested = request.sequence
+        heldMessages.persistRequested(request.sequence)
         log.append(
           PersistRequest(
             sequence: request.sequence, hardState: request.hardState,
@@ -241,13 +226,7 @@ public struct StoreMember: ~Copyable, Core {
       case .send(let message):
         output.emit(.send(raftFrames.frame(message), to: message.to))
       case .sendAfterPersist(let message):
-        let frame = raftFrames.frame(message)
-        if lastPersistRequested <= lastPersistCompleted {
-          output.emit(.send(frame, to: message.to))
-        } else if heldMessages.count < Self.heldMessagesMax {
-          heldMessages.append(
-            HeldMessage(sequence: lastPersistRequested, peer: message.to, frame: frame))
-        }
+        heldMessages.send(raftFrames.frame(message), to: message.to, into: &output)
       case .committed:
         // Committed entries are applied at the end of the step, in slices.
         break
@@ -279,7 +258,7 @@ public struct StoreMember: ~Copyable, Core {
     clusterClock = nil
     if configuration.wal.plantedBug.is(.writeProposedAgain) { requeueLost(before: change.term) }
     // Forwarded writes are valid only for the term in which they were sent.
-    rejectForwardedWrites()
+    proposalQueue.rejectForwarded(to: configuration.id, into: &output)
   }
 
   private mutating func receive(_ bytes: Bytes, from peer: NodeID) {
@@ -376,8 +355,7 @@ public struct StoreMember: ~Copyable, Core {
     case .log:
       rollbackDetector.durableTerm = log.hardState.term
       if let sequence = log.completed() {
-        lastPersistCompleted = sequence
-        sendHeldMessages()
+        heldMessages.persistCompleted(sequence, into: &output)
         stepRaft(.persisted(sequence))
       }
     case .spare:
@@ -387,13 +365,6 @@ public struct StoreMember: ~Copyable, Core {
     case .snapshotSegment: snapshotSegmentWritten()
     case .snapshotManifest: snapshotManifestWritten()
     case .housekeeping: break
-    }
-  }
-
-  private mutating func sendHeldMessages() {
-    while let message = heldMessages.first, message.sequence <= lastPersistCompleted {
-      _ = heldMessages.popFirst()
-      output.emit(.send(message.frame, to: message.peer))
     }
   }
 }

@@ -1,0 +1,30 @@
+import Base
+import KVStore
+import Raft
+
+/// Numbers the forward frames that this member sends, and detects duplicates among those that it
+/// receives.
+struct ForwardTracker {
+  private let incarnation: UInt64
+  private var lastNumber: UInt64 = 0
+  private var lastAccepted: [NodeID: (life: UInt64, number: UInt64)] = [:]
+
+  /// `incarnation` is a random number that differs at each start.
+  init(incarnation: UInt64) {
+    self.incarnation = incarnation
+  }
+
+  mutating func frame(_ commands: [KVCommand], in term: Term) -> PeerFrame {
+    lastNumber += 1
+    return .forward(incarnation: incarnation, number: lastNumber, term: term, commands: commands)
+  }
+
+  /// Returns false if the frame is a duplicate, whose writes must not be proposed again.
+  mutating func accept(_ peer: NodeID, incarnation: UInt64, number: UInt64) -> Bool {
+    if let last = lastAccepted[peer], last.life == incarnation, number <= last.number {
+      return false
+    }
+    lastAccepted[peer] = (incarnation, number)
+    return true
+  }
+}
