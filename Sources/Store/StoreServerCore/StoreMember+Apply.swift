@@ -103,7 +103,7 @@ extension StoreMember {
       case .response(let bytes):
         switch write.client {
         case .unary(let origin): output.reply.items.append(.response(origin, bytes: bytes))
-        case .keepAlive(let origin): respondToKeepAlive(origin, bytes)
+        case .keepAlive(let origin): keepAlives.respond(to: origin, bytes: bytes, into: &output)
         case .memberChange(let origin, let change): wait(for: .change(change), respondingTo: origin)
         case .overQuota: endCall(write.client, .noSpace)
         case .lock(let origin): lockWriteApplied(copyOfReply(bytes), for: origin)

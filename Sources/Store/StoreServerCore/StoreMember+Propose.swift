@@ -142,7 +142,7 @@ extension StoreMember {
       output.end(origin, status)
     case .overQuota(let inner): endCall(inner, status)
     case .lock(let origin): failLockCall(origin, status)
-    case .keepAlive(let origin): endKeepAlive(origin, status)
+    case .keepAlive(let origin): keepAlives.end(origin, status, into: &output)
     case .system: break
     }
   }

@@ -11,9 +11,9 @@ extension StoreMember {
       handleRequest(origin, method, identity, body)
     case .halfClosed(let origin, let method):
       // As in etcd, a watch continues after the client has sent its last request.
-      if method == .leaseKeepAlive { halfCloseKeepAlive(origin) }
+      if method == .leaseKeepAlive { keepAlives.halfClose(origin, into: &output) }
     case .closed(let origin):
-      streams.keepAlives[origin] = nil
+      keepAlives.abandon(origin)
       catchUp.watches.removeAll { $0.origin == origin }
       closeWatches(origin)
       if !lockCalls.isEmpty { abandonLockCall(origin) }
@@ -26,7 +26,9 @@ extension StoreMember {
   }
 
   private mutating func setCongested(_ origin: RequestOrigin, _ isCongested: Bool) {
-    if let stream = streams.watches[origin] { keySpace.setCongested(stream: stream, isCongested) }
+    if let stream = watchStreams.id(of: origin) {
+      keySpace.setCongested(stream: stream, isCongested)
+    }
     backups.setCongested(origin, since: isCongested ? now.instant : nil)
     ranges.setCongested(origin, isCongested)
   }
@@ -61,7 +63,7 @@ extension StoreMember {
 
   private mutating func reject(_ origin: RequestOrigin, _ method: Method, _ status: EtcdStatus) {
     if method == .watch { return endWatches(origin, status) }
-    if method == .leaseKeepAlive { return endKeepAlive(origin, status) }
+    if method == .leaseKeepAlive { return keepAlives.end(origin, status, into: &output) }
     output.end(origin, status)
   }
 
@@ -94,7 +96,10 @@ extension StoreMember {
     case .leaseRevoke:
       _ = try RequestCheck.decode(body, as: LeaseRevokeRequest.self)
       propose(.leaseRevoke, body, identity, for: .unary(origin))
-    case .leaseKeepAlive: try handleKeepAlive(origin, identity, body)
+    case .leaseKeepAlive:
+      _ = try RequestCheck.decode(body, as: LeaseKeepAliveRequest.self)
+      keepAlives.addRenewal(for: origin)
+      propose(.leaseRenew, body, identity, for: .keepAlive(origin))
     case .leaseTimeToLive:
       enqueueRead(.leaseTimeToLive(try RequestCheck.decode(body)), origin, identity)
     case .leaseLeases: enqueueRead(.leases, origin, identity)
@@ -164,38 +169,5 @@ extension StoreMember {
     } else {
       catchUp.reads.append(read)
     }
-  }
-
-  // MARK: - LeaseKeepAlive
-
-  private mutating func handleKeepAlive(
-    _ origin: RequestOrigin, _ identity: ClientIdentity?, _ body: Bytes
-  ) throws(KVError) {
-    _ = try RequestCheck.decode(body, as: LeaseKeepAliveRequest.self)
-    streams.keepAlives[origin, default: ClientStreams.KeepAlive()].pending += 1
-    propose(.leaseRenew, body, identity, for: .keepAlive(origin))
-  }
-
-  /// Sends the response to an applied renewal. `bytes` is its range in the reply buffer.
-  mutating func respondToKeepAlive(_ origin: RequestOrigin, _ bytes: Range<Int>) {
-    guard var stream = streams.keepAlives[origin] else { return }
-    output.reply.items.append(.message(origin, bytes: bytes))
-    stream.pending -= 1
-    if stream.pending == 0, stream.isHalfClosed {
-      endKeepAlive(origin, .ok)
-    } else {
-      streams.keepAlives[origin] = stream
-    }
-  }
-
-  mutating func endKeepAlive(_ origin: RequestOrigin, _ status: EtcdStatus) {
-    streams.keepAlives[origin] = nil
-    output.end(origin, status)
-  }
-
-  /// Ends the stream once all its renewals have responses. A stream without messages has no entry.
-  private mutating func halfCloseKeepAlive(_ origin: RequestOrigin) {
-    guard streams.keepAlives[origin]?.pending ?? 0 > 0 else { return endKeepAlive(origin, .ok) }
-    streams.keepAlives[origin]?.isHalfClosed = true
   }
 }

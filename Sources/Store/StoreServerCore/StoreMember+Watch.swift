@@ -20,7 +20,7 @@ extension StoreMember {
   private mutating func handleWatchRequest(
     _ request: WatchRequest, for origin: RequestOrigin, as identity: ClientIdentity?
   ) {
-    let stream = streams.watchStream(of: origin)
+    let stream = watchStreams.open(origin)
     writeWatches { member, responses in
       member.keySpace.watch(
         stream: stream, request: request, identity: identity, now: member.now.instant,
@@ -29,7 +29,7 @@ extension StoreMember {
   }
 
   mutating func closeWatches(_ origin: RequestOrigin) {
-    guard let stream = streams.removeWatchStream(of: origin) else { return }
+    guard let stream = watchStreams.remove(origin) else { return }
     keySpace.closeWatchStream(stream)
   }
 
@@ -65,7 +65,7 @@ extension StoreMember {
     swap(&responses.buffer, &output.reply.buffer)
     counters.watchEvents += UInt64(responses.eventCount)
     for item in responses.items {
-      guard let origin = streams.origin(ofWatchStream: item.stream) else { continue }
+      guard let origin = watchStreams.origin(of: item.stream) else { continue }
       if !lockCalls.isEmpty, lockCalls[origin] != nil {
         lockWatchResponded(copyOfReply(item.bytes), for: origin)
       } else {

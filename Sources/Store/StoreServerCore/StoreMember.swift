@@ -53,7 +53,8 @@ public struct StoreMember: ~Copyable, Core {
   var leaseClock = LeaseClock()
   var stalls: StallDetector
   var nodeQuotas = NodeQuotas()
-  var streams = ClientStreams()
+  var watchStreams = WatchStreams()
+  var keepAlives = KeepAliveStreams()
   /// The open Lock and Election calls. Never iterated, to keep effects deterministic.
   var lockCalls: [RequestOrigin: LockCall] = [:]
   var membership: MembershipState
