@@ -238,7 +238,7 @@ final class TestCluster {
 
   func isReceivingSnapshot(_ id: NodeID) -> Bool {
     guard let node = nodes[id] else { return false }
-    return node.member?.snapshots.receiving?.manifest != nil
+    return node.member?.snapshots.manifest != nil
   }
 
   /// The segments of the newest durable checkpoint.

@@ -9,7 +9,7 @@ extension StoreMember {
 
   /// Whether compaction can continue. It pauses while a peer fetches the segments that it would
   /// rewrite.
-  var isCompactionDue: Bool { keySpace.isCompacting && checkpoint.servingTicks == 0 }
+  var isCompactionDue: Bool { keySpace.isCompacting && !checkpoint.isServing }
 
   mutating func continueCompaction() {
     if isCompactionDue {
@@ -29,6 +29,6 @@ extension StoreMember {
   private mutating func finishCompaction() {
     output.report(.compacted(revision: keySpace.compactRevision))
     let current = Set(keySpace.segments)
-    if !checkpoint.stored.segments.allSatisfy(current.contains) { checkpoint.isRequested = true }
+    if !checkpoint.stored.segments.allSatisfy(current.contains) { checkpoint.request() }
   }
 }

@@ -32,7 +32,7 @@ extension StoreMember {
       appliedIndex: applied.index,
       logBytes: UInt64(log.segmentCount) * UInt64(log.configuration.segmentBytes),
       isReady: raft.leader != nil && catchUp.isComplete && !lacksCertificateRoles,
-      stall: stalls.stall, isReceivingSnapshot: snapshots.receiving != nil,
+      stall: stalls.stall, isReceivingSnapshot: snapshots.isReceiving,
       revision: keySpace.revision, compactRevision: keySpace.compactRevision,
       isCompacting: keySpace.hasPendingCompaction, keys: keySpace.keyCount,
       sizeBytes: keySpace.sizeBytes,

@@ -64,8 +64,8 @@ public struct StoreMember: ~Copyable, Core {
 
   private var raftFrames = RaftFrames()
   private var heldMessages = HeldMessages()
-  var checkpoint: CheckpointState
-  var snapshots = SnapshotTransfer()
+  var checkpoint: Checkpointer
+  var snapshots: SnapshotReceiver
   /// Generates IDs, such as those of leases for which the client specified none.
   var random: PRNG
 
@@ -112,7 +112,7 @@ public struct StoreMember: ~Copyable, Core {
     case .connected(let peer):
       exchangeWatermarks(with: peer)
       sendMemberList(to: peer)
-      snapshotPeerConnected(peer)
+      snapshots.connected(peer, into: &output)
       campaignEarly()
     case .disconnected(let peer):
       membership.liveness.disconnected(peer)
@@ -243,9 +243,10 @@ public struct StoreMember: ~Copyable, Core {
         counters.readsRetried += 1
         reads.retry(context)
       case .sendSnapshot(let metadata, let peer):
-        reportSnapshotOffer(metadata, to: peer)
+        // The peer fetches the data, and Raft repeats the offer until it is installed.
+        output.report(.snapshotOffered(to: peer, metadata.last.index))
       case .installSnapshot(let metadata, let leader):
-        startReceivingSnapshot(metadata, from: leader)
+        snapshots.start(metadata, from: leader, into: &output)
       }
     }
   }
@@ -305,8 +306,7 @@ public struct StoreMember: ~Copyable, Core {
       receiveChunk(
         SnapshotChunk(snapshot: snapshot, file: file, offset: offset, total: total, bytes: bytes),
         from: peer)
-    case .snapshotExpired(let snapshot):
-      handleSnapshotExpired(snapshot, from: peer)
+    case .snapshotExpired: snapshots.restart(from: peer, into: &output)
     case .bootstrapCheck:
       respondToBootstrapCheck(from: peer)
     case .bootstrapCheckResponse(let isKnown):
@@ -363,7 +363,9 @@ public struct StoreMember: ~Copyable, Core {
       log.sparePrepared()
       prepareSpare()
     case .checkpoint: handleCheckpointWrite()
-    case .snapshotSegment: snapshotSegmentWritten()
+    case .snapshotSegment:
+      snapshots.segmentWritten(into: &output)
+      installSnapshot()
     case .snapshotManifest: snapshotManifestWritten()
     case .housekeeping: break
     }

@@ -3,140 +3,40 @@ public import KVStore
 import Raft
 import WAL
 
-/// A checkpoint on disk, which also serves as the Raft snapshot for peers.
-struct StoredCheckpoint {
-  let snapshot: SnapshotMetadata
-  /// The encoded manifest, without this member's log position.
-  let manifest: Bytes
-  /// The segments in log order. The key space holds their bytes until a compaction rewrites them.
-  let segments: [SegmentID]
-}
-
-/// The state of checkpointing. Files are written in chunks, one submission at a time, so that log
-/// writes never wait long. The manifest is written last.
-struct CheckpointState {
-  struct InProgress {
-    let stored: StoredCheckpoint
-    let manifest: CheckpointManifest
-    /// The segments that still need a file, in order.
-    var missing: Deque<SegmentID>
-    /// The remaining writes of the current segment.
-    var pendingWrites = Deque<[DiskOperation]>()
-    var isSubmitted = false
-    var isManifestSubmitted = false
-  }
-
-  /// The latest checkpoint whose manifest is durable.
-  var stored: StoredCheckpoint
-  var inProgress: InProgress?
-  /// The value of `log.flushedBytes` when the latest checkpoint started.
-  var logBytesAtStart: UInt64 = 0
-  /// Whether a checkpoint is needed early, for example after a compaction rewrote segments.
-  var isRequested = false
-  /// The segments that have a file on disk.
-  var files: Set<SegmentID>
-  /// The segment that a peer fetched last, cached because it is fetched in many chunks.
-  var servedSegment: (id: SegmentID, bytes: Bytes)?
-  /// The remaining ticks for which compaction is paused, because a peer is fetching segments.
-  var servingTicks = 0
-}
-
 extension StoreMember {
   /// Starts a checkpoint if the log has grown enough, or submits its next write.
   mutating func advanceCheckpoint() {
-    if checkpoint.inProgress == nil {
-      let newLogBytes = log.flushedBytes - checkpoint.logBytesAtStart
-      let isDue =
-        newLogBytes >= configuration.limits.checkpointLogBytes
-        && applied.index > checkpoint.stored.snapshot.last.index
-      guard isDue || checkpoint.isRequested, snapshots.receiving?.isInstalling != true else {
-        return
-      }
+    if !checkpoint.isWriting {
+      guard checkpoint.isDue(applied: applied.index, logBytes: log.flushedBytes),
+        !snapshots.isInstalling
+      else { return }
       startCheckpoint()
     }
-    submitCheckpointStep()
+    while !checkpoint.submitNextWrite(from: keySpace, durableFloor: log.durable, into: &output) {
+      startCheckpoint()
+    }
   }
 
   private mutating func startCheckpoint() {
-    checkpoint.logBytesAtStart = log.flushedBytes
-    checkpoint.isRequested = false
-    let snapshot = raft.snapshotMetadata(at: applied.index)
-    let content = keySpace.checkpoint()
-    let manifest = CheckpointManifest(
-      snapshot: snapshot, durableFloor: .zero, state: content.manifest)
-    var missing = Deque<SegmentID>()
-    for segment in content.segments where !checkpoint.files.contains(segment) {
-      missing.append(segment)
-    }
-    checkpoint.inProgress = CheckpointState.InProgress(
-      stored: StoredCheckpoint(
-        snapshot: snapshot, manifest: manifest.encoded(), segments: content.segments),
-      manifest: manifest, missing: missing)
-  }
-
-  private mutating func submitCheckpointStep() {
-    guard var inProgress = checkpoint.inProgress, !inProgress.isSubmitted else { return }
-    inProgress.isSubmitted = true
-    if let operations = inProgress.pendingWrites.popFirst() {
-      output.submit(operations, .checkpoint)
-    } else if let segment = inProgress.missing.popFirst() {
-      guard let bytes = keySpace.segment(segment) else {
-        guard keySpace.damagedSegment == nil else { return }
-        // A compaction rewrote the segment. Start a new checkpoint, which reuses the files already
-        // written.
-        checkpoint.inProgress = nil
-        startCheckpoint()
-        submitCheckpointStep()
-        return
-      }
-      checkpoint.files.insert(segment)
-      for operations in configuration.writeOperations(bytes, as: segment) {
-        inProgress.pendingWrites.append(operations)
-      }
-      if let operations = inProgress.pendingWrites.popFirst() {
-        output.submit(operations, .checkpoint)
-      }
-    } else {
-      var manifest = inProgress.manifest
-      manifest.durableFloor = log.durable
-      inProgress.isManifestSubmitted = true
-      output.submit(configuration.writeOperations(manifest), .checkpoint)
-    }
-    checkpoint.inProgress = inProgress
+    checkpoint.start(
+      raft.snapshotMetadata(at: applied.index), of: keySpace, logBytes: log.flushedBytes)
   }
 
   /// Handles a completed checkpoint write. After the manifest, the previous checkpoint is released.
   mutating func handleCheckpointWrite() {
-    guard var inProgress = checkpoint.inProgress else {
-      preconditionFailure("no checkpoint is being written")
-    }
-    guard inProgress.isManifestSubmitted else {
-      inProgress.isSubmitted = false
-      checkpoint.inProgress = inProgress
-      return
-    }
-    checkpoint.inProgress = nil
-    let index = inProgress.stored.snapshot.last.index
-    if snapshots.receiving == nil { snapshots.collected.removeAll() }
-    adoptCheckpoint(inProgress.stored)
-    stepRaft(.compacted(through: index))
-    let bytes = inProgress.stored.segments.reduce(0) { $0 + $1.length }
-    output.report(.checkpointed(index, bytes: bytes + UInt64(inProgress.manifest.state.count)))
+    guard let (stored, bytes) = checkpoint.completeWrite() else { return }
+    snapshots.releaseSegmentsIfIdle()
+    adoptCheckpoint(stored)
+    stepRaft(.compacted(through: stored.snapshot.last.index))
+    output.report(.checkpointed(stored.snapshot.last.index, bytes: bytes))
   }
 
   /// Makes this the current checkpoint, and releases the log before it and the unused segment
   /// files.
   mutating func adoptCheckpoint(_ stored: StoredCheckpoint) {
-    checkpoint.stored = stored
-    checkpoint.servedSegment = nil
-    // Keep the files of a snapshot transfer in progress.
-    let needed = Set(stored.segments).union(snapshots.collected.keys)
-    var operations: [DiskOperation] = checkpoint.files.subtracting(needed).sorted().map {
-      .remove(CheckpointManifest.file($0))
-    }
-    if !operations.isEmpty { operations.append(.syncDirectory(MemberDirectory.checkpoints)) }
-    checkpoint.files = needed
-    operations += log.release(through: stored.snapshot.last.index)
+    let operations =
+      checkpoint.adopt(stored, keeping: snapshots.segments)
+      + log.release(through: stored.snapshot.last.index)
     if !operations.isEmpty { output.submit(operations, .housekeeping) }
   }
 

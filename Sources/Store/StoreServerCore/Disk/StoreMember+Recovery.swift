@@ -59,8 +59,8 @@ extension StoreMember {
     self.raft = raft
     log = stored.log
     tornLogPosition = stored.tornPosition
-    checkpoint = CheckpointState(
-      stored: stored.checkpoint, files: Set(stored.checkpoint.segments))
+    checkpoint = Checkpointer(configuration, stored: stored.checkpoint)
+    snapshots = SnapshotReceiver(configuration)
     applied = stored.checkpoint.snapshot.last
     catchUp = CatchUp(previousAppliedIndex: progress.lastApplied)
     if configuration.wal.plantedBug.is(.servesBeforeCatchUp) { catchUp.complete() }

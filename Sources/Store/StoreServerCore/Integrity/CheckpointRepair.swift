@@ -103,7 +103,7 @@ public struct CheckpointRepair {
     }
     guard case .chunk(_, let file, let offset, let total, let chunk) = frame,
       file == transfer.file, offset == transfer.buffer.count,
-      total <= SnapshotTransfer.manifestBytesMax
+      total <= SnapshotReceiver.manifestBytesMax
     else { return }
     transfer.buffer.write(chunk)
     (transfer.idleTicks, transfer.expectedChunks) = (0, transfer.expectedChunks - 1)
@@ -133,7 +133,7 @@ public struct CheckpointRepair {
       guard id.matches(bytes) else { return }
       try loader.replaceSegment(id, with: bytes)
       intact.insert(transfer.missing.removeLast())
-    } else if let (manifest, segments) = StoreMember.decodeManifest(bytes) {
+    } else if let (manifest, segments) = SnapshotReceiver.decodeManifest(bytes) {
       guard let target = try target(for: Files(manifest: manifest, segments: segments)) else {
         outdated.insert(source)
         return

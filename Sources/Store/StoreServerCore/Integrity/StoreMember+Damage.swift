@@ -34,7 +34,7 @@ extension StoreMember {
   /// Stops the member, unless the file has been released since it was listed.
   mutating func fileFailedVerification(_ path: FilePath) {
     // A snapshot transfer may overwrite segment files. The next pass checks them again.
-    if snapshots.receiving != nil, path.directory == MemberDirectory.checkpoints { return }
+    if snapshots.isReceiving, path.directory == MemberDirectory.checkpoints { return }
     if storedFiles.contains(where: { $0.path == path }) { output.stop(.damaged(path)) }
   }
 

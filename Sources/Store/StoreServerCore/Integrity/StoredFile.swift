@@ -36,7 +36,7 @@ public struct StoredFile: Sendable {
         guard size - id.length <= Encryption.overheadBytesMax else { return false }
         return id.matches(try encryption.open(read(0, Int(size)), of: path))
       case .manifest(let encryption):
-        guard size <= SnapshotTransfer.manifestBytesMax else { return false }
+        guard size <= SnapshotReceiver.manifestBytesMax else { return false }
         _ = try CheckpointManifest(decoding: encryption.open(read(0, Int(size)), of: path))
         return true
       case .log(let extent): return try extent.isIntact(read: read)
