@@ -14,7 +14,7 @@ extension StoreMember {
       if method == .leaseKeepAlive { keepAlives.halfClose(origin, into: &output) }
     case .closed(let origin):
       keepAlives.abandon(origin)
-      catchUp.watches.removeAll { $0.origin == origin }
+      catchUp.dropWatches(of: origin)
       closeWatches(origin)
       if !lockCalls.isEmpty { abandonLockCall(origin) }
       if ranges.count > 0 { ranges.abandon(origin, in: &keySpace) }
@@ -88,7 +88,7 @@ extension StoreMember {
       propose(.compact, body, identity, for: .unary(origin))
     case .watch:
       guard !catchUp.isComplete else { return try handleWatch(origin, identity, body) }
-      catchUp.watches.append(CatchUp.HeldWatch(origin: origin, identity: identity, body: body))
+      catchUp.hold(CatchUp.HeldWatch(origin: origin, identity: identity, body: body))
     case .leaseGrant:
       let request = try RequestCheck.leaseGrant(
         body, ttlMin: configuration.limits.leaseSecondsMin, chosenID: unusedLeaseID())
@@ -167,7 +167,7 @@ extension StoreMember {
     } else if catchUp.isComplete || servesEarly(query) {
       reads.addReady(read)
     } else {
-      catchUp.reads.append(read)
+      catchUp.hold(read)
     }
   }
 }

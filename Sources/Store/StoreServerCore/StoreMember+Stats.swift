@@ -40,7 +40,7 @@ extension StoreMember {
       alarms: keySpace.alarms, proposalsPending: pendingWrites.count,
       proposalsCommitted: counters.proposalsCommitted,
       proposalsApplied: counters.proposalsApplied, proposalsFailed: counters.proposalsFailed,
-      readsPending: reads.count + catchUp.reads.count, readsFailed: counters.readsFailed,
+      readsPending: reads.count + catchUp.readCount, readsFailed: counters.readsFailed,
       ranges: counters.ranges,
       watchStreams: keySpace.watchStreamCount, watchers: keySpace.watcherCount,
       leases: keySpace.leaseCount, operations: keySpace.counters,

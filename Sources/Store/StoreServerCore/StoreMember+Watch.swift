@@ -35,7 +35,7 @@ extension StoreMember {
 
   /// Ends a watch stream with a status, and drops its pending requests.
   mutating func endWatches(_ origin: RequestOrigin, _ status: EtcdStatus) {
-    catchUp.watches.removeAll { $0.origin == origin }
+    catchUp.dropWatches(of: origin)
     closeWatches(origin)
     output.end(origin, status)
   }

@@ -237,8 +237,7 @@ public struct StoreMember: ~Copyable, Core {
         catchUp.recordLeaderIndex(index)
         let index = configuration.wal.plantedBug.is(.readBeforeApplied) ? .zero : index
         if context != CatchUp.context { reads.confirm(context, at: index) }
-      case .readFailed(CatchUp.context):
-        catchUp.isReadPending = false
+      case .readFailed(CatchUp.context): catchUp.readFailed()
       case .readFailed(let context):
         counters.readsRetried += 1
         reads.retry(context)

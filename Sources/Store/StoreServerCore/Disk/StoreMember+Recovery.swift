@@ -62,8 +62,9 @@ extension StoreMember {
     checkpoint = Checkpointer(configuration, stored: stored.checkpoint)
     snapshots = SnapshotReceiver(configuration)
     applied = stored.checkpoint.snapshot.last
-    catchUp = CatchUp(previousAppliedIndex: progress.lastApplied)
-    if configuration.wal.plantedBug.is(.servesBeforeCatchUp) { catchUp.complete() }
+    catchUp = CatchUp(
+      previousAppliedIndex: progress.lastApplied,
+      isComplete: configuration.wal.plantedBug.is(.servesBeforeCatchUp))
     membership = MembershipState(
       configuration: stored.checkpoint.snapshot.configuration,
       memberList: configuration.initialMemberList)
