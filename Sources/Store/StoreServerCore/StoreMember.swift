@@ -141,7 +141,7 @@ public struct StoreMember: ~Copyable, Core {
       && (applied.index < raft.commitIndex || keySpace.isApplying
         || reads.isReady(applied: applied.index) || ranges.hasWork || hashes.count > 0
         || isWatchBacklogged || isCompactionDue || backups.hasWork
-        || !hashCheck.computations.isEmpty || hasLateRequests)
+        || hashCheck.hasWork || hasLateRequests)
   }
 
   /// Emits the applied mark, before any response that exposes that state. Until the member has

@@ -1,0 +1,117 @@
+import Base
+import KVStore
+import Raft
+
+/// The revisions that a member had after applying the log up to `index`.
+struct HashPoint: Equatable {
+  var index: LogIndex
+  var revision: Int64
+  var compactRevision: Int64
+}
+
+/// The state of the periodic comparison of a member's key-value hash with those of the voters.
+///
+/// It detects data that passes its checksums but differs from the other members. Each member runs
+/// the check for itself, so a leader with wrong data cannot declare the others corrupt.
+struct HashCheck {
+  struct Round {
+    let point: HashPoint
+    let startedAt: Instant
+    /// Set once the local hash is known, because the time needed depends on the size of the data.
+    var deadline: Instant?
+    var hashes: [NodeID: UInt64] = [:]
+  }
+
+  struct Computation {
+    let point: HashPoint
+    var requesters: [NodeID]
+    var reading: IncrementalHash
+
+    var hash: UInt64 { UInt64(reading.value) }
+  }
+
+  private(set) var round: Round?
+  /// The start of the next round; nil until the first one has ended.
+  private var due: Instant?
+  private var computations: [Computation] = []
+  /// The last result, which an idle member does not compute again.
+  private var cached: (point: HashPoint, hash: UInt64)?
+  /// The lowest index for which requests are served.
+  private var firstIndex = LogIndex.zero
+
+  /// The response of a member whose revisions contradict the request. No 32-bit hash equals it.
+  static let revisionMismatch = UInt64.max
+  static let retryPeriod = Duration.seconds(30)
+
+  var hasWork: Bool { !computations.isEmpty }
+  var hasEndedFirstRound: Bool { due != nil }
+
+  /// Call after an import, which can extend the last revision, and after loading a checkpoint,
+  /// which may contain one. The hash of that revision at an earlier index is then unknown.
+  mutating func invalidate(before index: LogIndex) {
+    (firstIndex, cached, computations, round) = (index, nil, [], nil)
+  }
+
+  /// Whether a round is in progress or must start.
+  func isDue(at now: Instant) -> Bool { round != nil || due.map { $0 <= now } ?? true }
+
+  mutating func startRound(_ point: HashPoint, at now: Instant) {
+    round = Round(point: point, startedAt: now)
+  }
+
+  /// Records a member's hash, and returns the round if the hash belongs to it. `deadline` is that
+  /// of a request, and is passed with the local hash only.
+  mutating func record(
+    _ hash: UInt64, at point: HashPoint, from member: NodeID, now: Instant, deadline: Instant?
+  ) -> Round? {
+    guard let startedAt = round?.startedAt, round?.point == point else { return nil }
+    round?.hashes[member] = hash
+    if let deadline { round?.deadline = deadline + (now - startedAt) * 3 }
+    return round
+  }
+
+  /// Ends the round, if there is one, and reports the peers whose hashes differ from member `id`'s.
+  mutating func endRound(of id: NodeID, nextDue: Instant, into output: inout MemberOutput) {
+    due = nextDue
+    guard let round = round.take(), let local = round.hashes[id] else { return }
+    for peer in round.hashes.keys.sorted() where round.hashes[peer] != local {
+      output.report(.hashMismatch(peer, revision: round.point.revision))
+    }
+  }
+
+  /// Returns the response to a request if it is known. Otherwise starts computing it, or drops a
+  /// request that cannot be served yet; the sender repeats it. `local` is this member's state.
+  mutating func request(
+    _ point: HashPoint, from member: NodeID, local: HashPoint, keySpace: borrowing KeySpace
+  ) -> UInt64? {
+    guard local.index >= point.index, point.index >= firstIndex, !keySpace.isApplying else {
+      return nil
+    }
+    let isBehind = local.revision < point.revision || local.compactRevision < point.compactRevision
+    if isBehind || (local.index == point.index && local != point) { return Self.revisionMismatch }
+    guard local.compactRevision == point.compactRevision else { return nil }
+    if let cached, cached.point.revision == point.revision,
+      cached.point.compactRevision == point.compactRevision
+    {
+      return cached.hash
+    }
+    if let running = computations.firstIndex(where: { $0.point == point }) {
+      if !computations[running].requesters.contains(member) {
+        computations[running].requesters.append(member)
+      }
+    } else if let reading = keySpace.startHashKV(through: point.revision) {
+      computations.removeAll { $0.requesters == [member] }
+      computations.append(Computation(point: point, requesters: [member], reading: reading))
+    }
+    return nil
+  }
+
+  /// Continues the oldest computation, and returns it once it has finished.
+  mutating func advance(bytesMax: Int) -> Computation? {
+    guard hasWork else { return nil }
+    computations[0].reading.advance(bytesMax: bytesMax)
+    guard computations[0].reading.isFinished else { return nil }
+    cached = (computations[0].point, computations[0].hash)
+    return computations.removeFirst()
+  }
+}
