@@ -165,7 +165,7 @@ extension StoreMember {
     if published?.record == record { return }
     // From now on peers may know this member from the current process, so ignore late bootstrap
     // check responses.
-    bootstrapCheck.hasEmptyLog = false
+    bootstrapCheck.finish()
     proposeSystemWrite(.attributes, .memberAttributes, record)
   }
 

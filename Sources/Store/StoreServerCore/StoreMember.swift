@@ -118,7 +118,7 @@ public struct StoreMember: ~Copyable, Core {
       membership.liveness.disconnected(peer)
       stepRaft(.disconnected(peer))
       // Save the watermarks at the next tick, after the more urgent writes of an election.
-      rollbackDetector.nextWrite = now.instant
+      rollbackDetector.scheduleWrite(at: now.instant)
     case .removed: membership.isRemoved = true
     case .memberListReceived(let memberList): adoptMemberList(from: memberList)
     case .replacementRequested(let peer):
@@ -166,7 +166,8 @@ public struct StoreMember: ~Copyable, Core {
     tickCatchUp()
     proposeMaintenance()
     tickSnapshot()
-    tickBootstrapCheck()
+    if raft.durableIndex > .zero { bootstrapCheck.finish() }
+    bootstrapCheck.query(membership.memberList.members, except: configuration.id, into: &output)
     tickHashCheck()
     tickRollbackDetector()
   }
@@ -279,9 +280,8 @@ public struct StoreMember: ~Copyable, Core {
     case .raft(let message):
       guard message.from == peer, message.to == configuration.id, fitsLog(message) else { return }
       clearAlarm(forDamaged: peer)
-      guard acceptsRaftMessages(from: peer) else {
-        sendBootstrapCheck(to: peer)
-        return
+      guard bootstrapCheck.acceptsRaftMessages(from: peer) else {
+        return output.send(.bootstrapCheck, to: peer)
       }
       // A heartbeat's commit index never exceeds what this member has acknowledged as durable.
       if case .heartbeat(let acknowledged, _) = message.body, acknowledged > raft.lastIndex,
@@ -307,13 +307,16 @@ public struct StoreMember: ~Copyable, Core {
         from: peer)
     case .snapshotExpired: snapshots.restart(from: peer, into: &output)
     case .bootstrapCheck:
-      respondToBootstrapCheck(from: peer)
+      let isKnown = keySpace.memberAttributes.contains { $0.member == peer }
+      output.send(.bootstrapCheckResponse(isKnown: isKnown), to: peer)
     case .bootstrapCheckResponse(let isKnown):
-      handleBootstrapCheckResponse(from: peer, isKnown: isKnown)
+      guard membership.memberList[peer] != nil else { return }
+      bootstrapCheck.receiveResponse(from: peer, isKnown: isKnown, into: &output)
     case .memberList(let memberList): adoptMemberList(from: memberList)
-    case .watermarks(let watermark, let startup, let ownWatermark):
+    case .watermarks(let watermark, let startup, let own):
       clearAlarm(forDamaged: peer)
-      receive(watermark, startup: startup, own: ownWatermark, from: peer)
+      let reason = rollbackDetector.receive(watermark, startup: startup, own: own, from: peer)
+      if let reason { output.stop(bootstrapCheck.hasEmptyLog ? .alreadyBootstrapped : reason) }
     case .damaged: raiseAlarm(forDamaged: peer)
     case .hashRequest(let point): receiveHashRequest(point, from: peer)
     case .hashResponse(let point, let hash): receive(hash: hash, at: point, from: peer)
@@ -353,7 +356,7 @@ public struct StoreMember: ~Copyable, Core {
   private mutating func diskCompleted(_ token: DiskToken) {
     switch output.completeSubmission(token) {
     case .log:
-      rollbackDetector.durableTerm = log.hardState.term
+      rollbackDetector.recordDurable(log.hardState.term)
       if let sequence = log.completed() {
         heldMessages.persistCompleted(sequence, into: &output)
         stepRaft(.persisted(sequence))

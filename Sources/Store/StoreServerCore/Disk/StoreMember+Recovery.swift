@@ -84,8 +84,7 @@ extension StoreMember {
     let startupPosition = DiskPosition(term: raft.term, index: raft.lastIndex)
     rollbackDetector = RollbackDetector(
       startup: DiskWatermark(incarnation: random.next(), position: startupPosition),
-      durableTerm: raft.term, peerWatermarks: watermarks,
-      nextWrite: time.instant)
+      watermarks: watermarks, at: time.instant)
     self.random = random
     autoCompaction = AutoCompaction(configuration.limits.autoCompaction, at: time.instant)
     keySpace = stored.keySpace
