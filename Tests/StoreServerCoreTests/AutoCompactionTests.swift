@@ -282,7 +282,7 @@ private struct CompactionDriver {
     let _: PutResponse = try cluster.call(leader, .put, PutRequest(key: "k", value: "v"), as: root)
     cluster.advance(.seconds(3))
     #expect(try compactRevisions(cluster) == [2, 2, 2])
-    #expect(try cluster.stats(leader).proposalsFailed == 0)
+    #expect(try cluster.stats(leader).counters.proposalsFailed == 0)
   }
 
   /// Both compactions are in one batch. The second is rejected, which is harmless.
@@ -299,7 +299,7 @@ private struct CompactionDriver {
     cluster.settle()
     #expect(cluster.responses[origin]?.end == .ok)
     #expect(try cluster.stats(leader).compactRevision == 6)
-    #expect(try cluster.stats(leader).proposalsFailed == 0)
+    #expect(try cluster.stats(leader).counters.proposalsFailed == 0)
     #expect(node.stopped == nil)
   }
 

@@ -174,10 +174,10 @@ import WAL
       leader, .leaseGrant, LeaseGrantRequest(ttl: 3600, id: 7))
     cluster.advance(.seconds(2))
     let before = try cluster.ids.map { try cluster.node($0).diskWrites }
-    let ranges = try cluster.ids.map { try cluster.stats($0).ranges }
+    let ranges = try cluster.ids.map { try cluster.stats($0).counters.ranges }
     cluster.advance(.seconds(60))
     #expect(try cluster.ids.map { try cluster.node($0).diskWrites } == before)
-    #expect(try cluster.ids.map { try cluster.stats($0).ranges } == ranges)
+    #expect(try cluster.ids.map { try cluster.stats($0).counters.ranges } == ranges)
   }
 
   @Test func `the same events produce the same effects`() throws {

@@ -265,29 +265,29 @@ final class StoreMetrics: Sendable {
       "etcd_server_is_learner", "Whether or not this member is a learner. 1 if is, 0 otherwise."
     ) { $0.isLearner ? 1 : 0 }
     counter("etcd_server_leader_changes_seen_total", "The number of leader changes seen.") {
-      Double($0.leaderChanges)
+      Double($0.counters.leaderChanges)
     }
     gauge(
       "etcd_server_proposals_committed_total",
       "The total number of consensus proposals committed."
-    ) { Double($0.proposalsCommitted) }
+    ) { Double($0.counters.proposalsApplied) }
     gauge(
       "etcd_server_proposals_applied_total", "The total number of consensus proposals applied."
-    ) { Double($0.proposalsApplied) }
+    ) { Double($0.counters.proposalsApplied) }
     gauge("etcd_server_proposals_pending", "The current number of pending proposals to commit.") {
       Double($0.proposalsPending)
     }
     counter("etcd_server_proposals_failed_total", "The total number of failed proposals seen.") {
-      Double($0.proposalsFailed)
+      Double($0.counters.proposalsFailed)
     }
     counter("etcd_server_read_indexes_failed_total", "The total number of failed read indexes.") {
-      Double($0.readsFailed)
+      Double($0.counters.readsFailed)
     }
     counter(
       "etcd_server_slow_read_indexes_total",
       "Raft ReadIndex requests (for linearizable reads) that were retried or timed out."
     ) {
-      Double($0.readsRetried + $0.readsFailed)
+      Double($0.counters.readsRetried + $0.counters.readsFailed)
     }
     gauge(
       "etcd_server_snapshot_apply_in_progress_total",
@@ -316,7 +316,7 @@ final class StoreMetrics: Sendable {
       "Total size of the underlying database logically in use in bytes."
     ) { Double($0.sizeBytes) }
     counter("etcd_mvcc_range_total", "Total number of ranges seen by this member.") {
-      Double($0.ranges)
+      Double($0.counters.ranges)
     }
     gauge("etcd_debugging_mvcc_keys_total", "Total number of keys.") { Double($0.keys) }
     gauge("etcd_debugging_mvcc_current_revision", "The current revision of store.") {
@@ -344,10 +344,10 @@ final class StoreMetrics: Sendable {
       Double($0.operations.deletes)
     }
     counter("etcd_mvcc_txn_total", "Transactions executed.") {
-      Double($0.operations.transactions + $0.readOnlyTransactions)
+      Double($0.operations.transactions + $0.counters.readOnlyTransactions)
     }
     counter("etcd_debugging_mvcc_events_total", "Events sent to watchers.") {
-      Double($0.watchEvents)
+      Double($0.counters.watchEvents)
     }
     gauge(
       "etcd_debugging_auth_revision",

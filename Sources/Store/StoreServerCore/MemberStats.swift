@@ -3,14 +3,13 @@ public import EtcdAPI
 public import KVStore
 public import Raft
 
-/// A member's state for health checks and metrics. Counters start at zero with the process.
+/// A member's state for health checks and metrics.
 public struct MemberStats: Sendable {
   public var role: Role
   public var term: Term
   public var leader: NodeID?
   /// Whether the member has just started and is not up to date yet, so that reads and watches wait.
   public var isCatchingUp: Bool
-  public var leaderChanges: UInt64
   public var isLearner: Bool
   public var lastIndex: LogIndex
   public var durableIndex: LogIndex
@@ -37,25 +36,36 @@ public struct MemberStats: Sendable {
 
   /// The pending writes of this member's own clients.
   public var proposalsPending: Int
-  /// The commands in committed batches, from all members.
-  public var proposalsCommitted: UInt64
-  public var proposalsApplied: UInt64
-  /// The writes of this member's own clients that failed.
-  public var proposalsFailed: UInt64
   public var readsPending: Int
-  public var readsFailed: UInt64
-  /// The number of range requests received.
-  public var ranges: UInt64
 
   public var watchStreams: Int
   public var watchers: Int
   public var leases: Int
 
   public var operations: KeySpaceCounters
-  public var readOnlyTransactions: UInt64
-  /// Read index requests that failed, for example at a leader change, and were sent again.
-  public var readsRetried: UInt64
-  public var watchEvents: UInt64
+  public var counters: MemberCounters
   public var slowWatchers: Int
   public var authRevision: UInt64
+}
+
+/// A member's counters for metrics. They start at zero with the process.
+public struct MemberCounters: Sendable {
+  public var leaderChanges: UInt64 = 0
+  /// The commands in applied batches, from all members.
+  public var proposalsApplied: UInt64 = 0
+  /// The writes of this member's own clients that failed.
+  public var proposalsFailed: UInt64 = 0
+  public var readsFailed: UInt64 = 0
+  /// Read index requests that failed, for example at a leader change, and were sent again.
+  public var readsRetried: UInt64 = 0
+  /// The number of range requests received.
+  public var ranges: UInt64 = 0
+  public var readOnlyTransactions: UInt64 = 0
+  public var watchEvents: UInt64 = 0
+  var rangesServed: UInt64 = 0
+  private var lastLeader: NodeID?
+
+  mutating func observe(leader: NodeID?) {
+    if leader != nil, leader != exchange(&lastLeader, with: leader) { leaderChanges += 1 }
+  }
 }

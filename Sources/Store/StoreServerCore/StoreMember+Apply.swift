@@ -71,7 +71,6 @@ extension StoreMember {
     swap(&outcomes.buffer, &output.reply.buffer)
     if let batch {
       appliedAt = now.instant
-      counters.proposalsCommitted += UInt64(batch.commands.count)
       counters.proposalsApplied += UInt64(batch.commands.count)
       if batch.commands.indices.contains(where: { batch.commands[$0].kind == .importing }) {
         hashCheck.invalidate(before: applied.index)

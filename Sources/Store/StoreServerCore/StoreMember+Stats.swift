@@ -25,27 +25,18 @@ extension StoreMember {
 
   public var stats: MemberStats {
     MemberStats(
-      role: raft.role, term: raft.term, leader: raft.leader,
-      isCatchingUp: !catchUp.isComplete, leaderChanges: counters.leaderChanges,
-      isLearner: isLearner, lastIndex: raft.lastIndex,
-      durableIndex: raft.durableIndex, commitIndex: raft.commitIndex,
-      appliedIndex: applied.index,
+      role: raft.role, term: raft.term, leader: raft.leader, isCatchingUp: !catchUp.isComplete,
+      isLearner: isLearner, lastIndex: raft.lastIndex, durableIndex: raft.durableIndex,
+      commitIndex: raft.commitIndex, appliedIndex: applied.index,
       logBytes: UInt64(log.segmentCount) * UInt64(log.configuration.segmentBytes),
       isReady: raft.leader != nil && catchUp.isComplete && !lacksCertificateRoles,
-      stall: stalls.stall, isReceivingSnapshot: snapshots.isReceiving,
-      revision: keySpace.revision, compactRevision: keySpace.compactRevision,
-      isCompacting: keySpace.hasPendingCompaction, keys: keySpace.keyCount,
-      sizeBytes: keySpace.sizeBytes,
-      quotaBytes: configuration.limits.quotaBytes,
-      alarms: keySpace.alarms, proposalsPending: pendingWrites.count,
-      proposalsCommitted: counters.proposalsCommitted,
-      proposalsApplied: counters.proposalsApplied, proposalsFailed: counters.proposalsFailed,
-      readsPending: reads.count + catchUp.readCount, readsFailed: counters.readsFailed,
-      ranges: counters.ranges,
+      stall: stalls.stall, isReceivingSnapshot: snapshots.isReceiving, revision: keySpace.revision,
+      compactRevision: keySpace.compactRevision, isCompacting: keySpace.hasPendingCompaction,
+      keys: keySpace.keyCount, sizeBytes: keySpace.sizeBytes,
+      quotaBytes: configuration.limits.quotaBytes, alarms: keySpace.alarms,
+      proposalsPending: pendingWrites.count, readsPending: reads.count + catchUp.readCount,
       watchStreams: keySpace.watchStreamCount, watchers: keySpace.watcherCount,
-      leases: keySpace.leaseCount, operations: keySpace.counters,
-      readOnlyTransactions: counters.readOnlyTransactions, readsRetried: counters.readsRetried,
-      watchEvents: counters.watchEvents, slowWatchers: keySpace.slowWatcherCount,
-      authRevision: keySpace.authRevision)
+      leases: keySpace.leaseCount, operations: keySpace.counters, counters: counters,
+      slowWatchers: keySpace.slowWatcherCount, authRevision: keySpace.authRevision)
   }
 }

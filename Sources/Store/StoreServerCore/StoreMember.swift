@@ -253,10 +253,7 @@ public struct StoreMember: ~Copyable, Core {
 
   private mutating func handleRoleChange(_ change: RoleChange) {
     output.report(.roleChanged(change))
-    if change.leader != nil, change.leader != counters.lastLeader {
-      counters.leaderChanges += 1
-      counters.lastLeader = change.leader
-    }
+    counters.observe(leader: change.leader)
     clusterClock = nil
     if configuration.wal.plantedBug.is(.writeProposedAgain) { requeueLost(before: change.term) }
     // Forwarded writes are valid only for the term in which they were sent.
@@ -372,19 +369,4 @@ public struct StoreMember: ~Copyable, Core {
     case .housekeeping: break
     }
   }
-}
-
-/// Counters for metrics.
-struct MemberCounters {
-  var leaderChanges: UInt64 = 0
-  var lastLeader: NodeID?
-  var proposalsCommitted: UInt64 = 0
-  var proposalsApplied: UInt64 = 0
-  var proposalsFailed: UInt64 = 0
-  var readsFailed: UInt64 = 0
-  var ranges: UInt64 = 0
-  var rangesServed: UInt64 = 0
-  var readOnlyTransactions: UInt64 = 0
-  var readsRetried: UInt64 = 0
-  var watchEvents: UInt64 = 0
 }
