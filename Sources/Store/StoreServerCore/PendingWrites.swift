@@ -37,7 +37,7 @@ struct PendingWrites {
     let command: KVCommand
   }
 
-  /// The lowest number that may be pending.
+  /// The lowest pending number, or `nextNumber` if there is none.
   private(set) var first: UInt64
   private var slots = Deque<Write?>()
   private(set) var count = 0
@@ -72,11 +72,9 @@ struct PendingWrites {
 
   /// Marks a command that the leader of `term` rejected as unsent, and returns it.
   mutating func reclaimRejected(_ number: UInt64, in term: Term) -> KVCommand? {
-    guard let position = position(number), var write = slots[position], let sent = write.sent,
-      sent.term == term
+    guard let position = position(number), let sent = slots[position]?.sent, sent.term == term
     else { return nil }
-    write.sent = nil
-    slots[position] = write
+    slots[position]?.sent = nil
     return sent.command
   }
 
@@ -89,46 +87,31 @@ struct PendingWrites {
   mutating func reclaimLost(before term: Term) -> [KVCommand] {
     var lost: [KVCommand] = []
     for position in 0..<slots.count {
-      guard var write = slots[position], let sent = write.sent, sent.term < term else { continue }
+      guard let sent = slots[position]?.sent, sent.term < term else { continue }
       lost.append(sent.command)
-      write.sent = nil
-      slots[position] = write
+      slots[position]?.sent = nil
     }
     return lost
   }
 
   /// Prevents all sent commands from being resent, because an installed snapshot may contain them.
   mutating func forgetSent() {
-    for position in 0..<slots.count {
-      guard var write = slots[position], write.sent != nil else { continue }
-      write.sent = nil
-      slots[position] = write
-    }
+    for position in 0..<slots.count { slots[position]?.sent = nil }
   }
 
   mutating func remove(_ number: UInt64) -> Write? {
     guard let position = position(number), let write = slots[position].take() else { return nil }
     count -= 1
-    dropCompleted()
+    while !slots.isEmpty, slots[0] == nil {
+      _ = slots.popFirst()
+      first += 1
+    }
     return write
   }
 
   /// Removes the oldest write if its deadline has passed. Deadlines increase with the numbers.
   mutating func removeExpired(at instant: Instant) -> Write? {
-    dropCompleted()
-    guard let oldest = slots.first, let write = oldest, write.deadline <= instant else {
-      return nil
-    }
-    _ = slots.popFirst()
-    first += 1
-    count -= 1
-    return write
-  }
-
-  private mutating func dropCompleted() {
-    while !slots.isEmpty, slots[0] == nil {
-      _ = slots.popFirst()
-      first += 1
-    }
+    guard let write = slots.first ?? nil, write.deadline <= instant else { return nil }
+    return remove(first)
   }
 }

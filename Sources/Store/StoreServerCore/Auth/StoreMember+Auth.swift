@@ -136,10 +136,8 @@ extension StoreMember {
   }
 
   mutating func releaseHeldWrites() {
-    guard !heldWrites.isEmpty else { return }
-    let writes = heldWrites
-    heldWrites = []
-    for write in writes where pendingWrites.contains(write.command.request) {
+    for write in exchange(&heldWrites, with: []) where pendingWrites.contains(write.command.request)
+    {
       enqueueIfSupported(write)
     }
   }

@@ -88,15 +88,12 @@ extension StoreMember {
   // MARK: - Responses
 
   mutating func wait(for goal: PendingMembershipChange.Goal, respondingTo origin: RequestOrigin) {
-    let deadline = requestDeadline
     membership.pendingChanges.append(
-      PendingMembershipChange(origin: origin, goal: goal, deadline: deadline))
+      PendingMembershipChange(origin: origin, goal: goal, deadline: requestDeadline))
   }
 
   mutating func respondToPendingChanges() {
-    let all = membership.pendingChanges
-    membership.pendingChanges = []
-    for pendingChange in all {
+    for pendingChange in exchange(&membership.pendingChanges, with: []) {
       if isReached(pendingChange.goal) {
         let start = output.reply.buffer.count
         output.reply.buffer.write(response(to: pendingChange.goal))
