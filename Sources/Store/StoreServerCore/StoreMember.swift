@@ -36,50 +36,56 @@ public struct StoreMember: ~Copyable, Core {
   /// Whether the current step has had a tick, so that timeouts must be checked.
   private var isExpiryDue = false
 
+  var output = MemberOutput()
+  var counters = MemberCounters()
+  /// Generates IDs, such as those of leases for which the client specified none.
+  var random: PRNG
+
+  // Writes.
   var pendingWrites: PendingWrites
   var proposalQueue = ProposalQueue()
   var heldWrites: [HeldWrite] = []
   var forwards: ForwardTracker
-  var reads = ReadQueue()
-  var ranges: OpenRanges
-  var backups = OpenBackups()
-  /// The clients that wait for a defragmentation to finish.
-  var defragmenting: [RequestOrigin] = []
-  var hashes = OpenHashes()
-  var hashCheck = HashCheck()
-  var damagedPeers: [NodeID] = []
+  var systemProposals = SystemProposals()
+  var autoCompaction: AutoCompaction
+  var nodeQuotas = NodeQuotas()
   /// The cluster clock, which is set while this member is the leader and may propose.
   var clusterClock: ClusterClock?
   var leaseClock = LeaseClock()
-  var stalls: StallDetector
-  var nodeQuotas = NodeQuotas()
+
+  // Reads and streams.
+  var reads = ReadQueue()
+  var ranges: OpenRanges
+  var backups = OpenBackups()
+  var hashes = OpenHashes()
   var watchStreams = WatchStreams()
   var keepAlives = KeepAliveStreams()
   /// The open Lock and Election calls. Never iterated, to keep effects deterministic.
   var lockCalls: [RequestOrigin: LockCall] = [:]
-  var membership: MembershipState
-  var bootstrapCheck: BootstrapCheck
-  var rollbackDetector: RollbackDetector
-  var earlyCampaign: EarlyCampaign?
-
-  private var raftFrames = RaftFrames()
-  private var heldMessages = HeldMessages()
-  var checkpoint: Checkpointer
-  var snapshots: SnapshotReceiver
-  /// Generates IDs, such as those of leases for which the client specified none.
-  var random: PRNG
-
-  var output = MemberOutput()
-  var counters = MemberCounters()
+  /// The clients that wait for a defragmentation to finish.
+  var defragmenting: [RequestOrigin] = []
   /// Whether watchers have more events than the last step could send.
   var isWatchBacklogged = false
   /// Whether a read or write was queued after this step had dispatched its requests.
   private var hasLateRequests = false
-  var systemProposals = SystemProposals()
-  var catchUp: CatchUp
+
+  // Replication and storage.
+  var membership: MembershipState
+  var checkpoint: Checkpointer
+  var snapshots: SnapshotReceiver
+  private var raftFrames = RaftFrames()
+  private var heldMessages = HeldMessages()
   /// The entry of the last `AppliedMark` that was emitted.
   private var lastMarked = EntryID.zero
-  var autoCompaction: AutoCompaction
+
+  // Startup and health checks.
+  var catchUp: CatchUp
+  var earlyCampaign: EarlyCampaign?
+  var bootstrapCheck: BootstrapCheck
+  var rollbackDetector: RollbackDetector
+  var hashCheck = HashCheck()
+  var stalls: StallDetector
+  var damagedPeers: [NodeID] = []
 
   // MARK: - Events
 
