@@ -20,29 +20,24 @@ extension StoreMember {
   private mutating func handleWatchRequest(
     _ request: WatchRequest, for origin: RequestOrigin, as identity: ClientIdentity?
   ) {
-    let stream = streams.watchStream(of: origin)
-    writeWatches { member, output in
+    let stream = watchStreams.open(origin)
+    writeWatches { member, responses in
       member.keySpace.watch(
         stream: stream, request: request, identity: identity, now: member.now.instant,
-        header: member.header, into: &output)
+        header: member.header, into: &responses)
     }
   }
 
   mutating func closeWatches(_ origin: RequestOrigin) {
-    guard let stream = streams.removeWatchStream(of: origin) else { return }
+    guard let stream = watchStreams.remove(origin) else { return }
     keySpace.closeWatchStream(stream)
   }
 
   /// Ends a watch stream with a status, and drops its pending requests.
   mutating func endWatches(_ origin: RequestOrigin, _ status: EtcdStatus) {
-    catchUp.watches.removeAll { $0.origin == origin }
+    catchUp.dropWatches(of: origin)
     closeWatches(origin)
-    reply.items.append(.end(origin, status))
-  }
-
-  mutating func setWatchCongested(_ origin: RequestOrigin, _ isCongested: Bool) {
-    guard let stream = streams.watches[origin] else { return }
-    keySpace.setCongested(stream: stream, isCongested)
+    output.end(origin, status)
   }
 
   /// Sends events to watchers, up to the limit for one step.
@@ -53,10 +48,10 @@ extension StoreMember {
     }
     let limits = configuration.limits
     keySpace.watchFragmentBytes = limits.requestBytesMax
-    writeWatches { member, output in
+    writeWatches { member, responses in
       member.isWatchBacklogged = member.keySpace.pumpWatches(
         bytesMax: limits.watchBytesPerStep, now: member.now.instant,
-        progressPeriod: limits.watchProgressPeriod, header: member.header, into: &output)
+        progressPeriod: limits.watchProgressPeriod, header: member.header, into: &responses)
     }
   }
 
@@ -64,17 +59,17 @@ extension StoreMember {
   private mutating func writeWatches(
     _ body: (inout StoreMember, inout WatchOutput) -> Void
   ) {
-    var output = WatchOutput()
-    swap(&output.buffer, &reply.buffer)
-    body(&self, &output)
-    swap(&output.buffer, &reply.buffer)
-    counters.watchEvents += UInt64(output.eventCount)
-    for item in output.items {
-      guard let origin = streams.origin(ofWatchStream: item.stream) else { continue }
+    var responses = WatchOutput()
+    swap(&responses.buffer, &output.reply.buffer)
+    body(&self, &responses)
+    swap(&responses.buffer, &output.reply.buffer)
+    counters.watchEvents += UInt64(responses.eventCount)
+    for item in responses.items {
+      guard let origin = watchStreams.origin(of: item.stream) else { continue }
       if !lockCalls.isEmpty, lockCalls[origin] != nil {
         lockWatchResponded(copyOfReply(item.bytes), for: origin)
       } else {
-        reply.items.append(.message(origin, bytes: item.bytes))
+        output.reply.items.append(.message(origin, bytes: item.bytes))
       }
     }
   }

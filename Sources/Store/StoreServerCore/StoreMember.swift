@@ -33,70 +33,59 @@ public struct StoreMember: ~Copyable, Core {
   var now: Moment
   /// The deadline of requests that arrive in the current step.
   private(set) var requestDeadline = Instant(nanoseconds: 0)
-  var isStopped = false
   /// Whether the current step has had a tick, so that timeouts must be checked.
   private var isExpiryDue = false
 
+  var output = MemberOutput()
+  var counters = MemberCounters()
+  /// Generates IDs, such as those of leases for which the client specified none.
+  var random: PRNG
+
+  // Writes.
   var pendingWrites: PendingWrites
   var proposalQueue = ProposalQueue()
   var heldWrites: [HeldWrite] = []
   var forwards: ForwardTracker
-  /// The term for which the queued writes of other members were forwarded.
-  var forwardedTerm = Term.zero
-  var reads = ReadQueue()
-  var ranges = OpenRanges()
-  var backups: [OpenBackup] = []
-  /// The clients that wait for a defragmentation to finish.
-  var defragmenting: [RequestOrigin] = []
-  var hashes = Deque<OpenHash>()
-  var hashCheck = HashCheck()
-  var damagedPeers: [NodeID] = []
+  var systemProposals = SystemProposals()
+  var autoCompaction: AutoCompaction
+  var nodeQuotas = NodeQuotas()
   /// The cluster clock, which is set while this member is the leader and may propose.
   var clusterClock: ClusterClock?
   var leaseClock = LeaseClock()
-  var stalls: StallDetector
-  var nodeQuotas = NodeQuotas()
-  var streams = ClientStreams()
+
+  // Reads and streams.
+  var reads = ReadQueue()
+  var ranges: OpenRanges
+  var backups = OpenBackups()
+  var hashes = OpenHashes()
+  var watchStreams = WatchStreams()
+  var keepAlives = KeepAliveStreams()
   /// The open Lock and Election calls. Never iterated, to keep effects deterministic.
   var lockCalls: [RequestOrigin: LockCall] = [:]
-  var membership: MembershipState
-  var bootstrapCheck: BootstrapCheck
-  var rollbackDetector: RollbackDetector
-  var earlyCampaign: EarlyCampaign?
-
-  var raftFrames = RaftFrames()
-  /// The Raft messages that wait for a persist request to become durable.
-  var heldMessages = Deque<HeldMessage>()
-  var lastPersistRequested = PersistSequence.zero
-  var lastPersistCompleted = PersistSequence.zero
-  var diskQueue = DiskQueue()
-  var checkpoint: CheckpointState
-  var snapshots = SnapshotTransfer()
-  /// Generates IDs, such as those of leases for which the client specified none.
-  var random: PRNG
-
-  var effects: [MemberEffect] = []
-  var reply = ReplyBatch()
-  var counters = MemberCounters()
+  /// The clients that wait for a defragmentation to finish.
+  var defragmenting: [RequestOrigin] = []
   /// Whether watchers have more events than the last step could send.
   var isWatchBacklogged = false
   /// Whether a read or write was queued after this step had dispatched its requests.
   private var hasLateRequests = false
-  var systemProposals = SystemProposals()
-  var catchUp: CatchUp
+
+  // Replication and storage.
+  var membership: MembershipState
+  var checkpoint: Checkpointer
+  var snapshots: SnapshotReceiver
+  private var raftFrames = RaftFrames()
+  private var heldMessages = HeldMessages()
   /// The entry of the last `AppliedMark` that was emitted.
-  var lastMarked = EntryID.zero
-  var autoCompaction: AutoCompaction
+  private var lastMarked = EntryID.zero
 
-  /// Further messages are dropped. Raft tolerates that, and a hung disk must not exhaust the
-  /// memory.
-  private static let heldMessagesMax = 100_000
-
-  struct HeldMessage {
-    let sequence: PersistSequence
-    let peer: NodeID
-    let frame: [Bytes]
-  }
+  // Startup and health checks.
+  var catchUp: CatchUp
+  var earlyCampaign: EarlyCampaign?
+  var bootstrapCheck: BootstrapCheck
+  var rollbackDetector: RollbackDetector
+  var hashCheck = HashCheck()
+  var stalls: StallDetector
+  var damagedPeers: [NodeID] = []
 
   // MARK: - Events
 
@@ -104,18 +93,19 @@ public struct StoreMember: ~Copyable, Core {
   public mutating func step(
     _ events: [MemberEvent], at moment: Moment, into effects: inout [MemberEffect]
   ) {
-    guard !isStopped else { return }
+    guard !output.isStopped else { return }
     now = moment
     leaseClock.advance(
       to: moment.instant, raft: raft, hasLeases: keySpace.leaseCount > 0,
       configuration: configuration)
     requestDeadline = moment.instant + configuration.requestTimeout
-    swap(&effects, &self.effects)
-    let firstEffect = self.effects.count
-    for event in events where !isStopped { handle(event) }
+    output.beginStep(with: &effects)
+    for event in events where !output.isStopped { handle(event) }
     finishStep()
-    discardEffectsIfDamaged(from: firstEffect)
-    swap(&effects, &self.effects)
+    if let segment = keySpace.damagedSegment {
+      output.discardStep(stoppingFor: .damaged(CheckpointManifest.file(segment)))
+    }
+    output.endStep(into: &effects)
   }
 
   private mutating func handle(_ event: MemberEvent) {
@@ -128,24 +118,24 @@ public struct StoreMember: ~Copyable, Core {
     case .connected(let peer):
       exchangeWatermarks(with: peer)
       sendMemberList(to: peer)
-      snapshotPeerConnected(peer)
+      snapshots.connected(peer, into: &output)
       campaignEarly()
     case .disconnected(let peer):
       membership.liveness.disconnected(peer)
       stepRaft(.disconnected(peer))
       // Save the watermarks at the next tick, after the more urgent writes of an election.
-      rollbackDetector.nextWrite = now.instant
+      rollbackDetector.scheduleWrite(at: now.instant)
     case .removed: membership.isRemoved = true
     case .memberListReceived(let memberList): adoptMemberList(from: memberList)
     case .replacementRequested(let peer):
       raiseAlarm(forDamaged: peer)
       proposeReplacement(of: peer)
     case .verificationFailed(let file): fileFailedVerification(file)
-    case .diskFailed(_, .notFound(let file)): stop(.damaged(file))
+    case .diskFailed(_, .notFound(let file)): output.stop(.damaged(file))
     case .diskCompleted(let token): diskCompleted(token)
     case .diskFailed(_, let error):
       log.failed()
-      stop(.disk(error))
+      output.stop(.disk(error))
     case .transferLeadership: transferLeadership()
     }
   }
@@ -153,11 +143,11 @@ public struct StoreMember: ~Copyable, Core {
   /// Whether work was deferred to keep the step short. If so, deliver `.resume` after other pending
   /// events.
   public var hasBacklog: Bool {
-    !isStopped
+    !output.isStopped
       && (applied.index < raft.commitIndex || keySpace.isApplying
-        || reads.isReady(applied: applied.index) || ranges.hasWork || !hashes.isEmpty
-        || isWatchBacklogged || isCompactionDue || hasBackupToSend
-        || !hashCheck.computations.isEmpty || hasLateRequests)
+        || reads.isReady(applied: applied.index) || ranges.hasWork || hashes.count > 0
+        || isWatchBacklogged || isCompactionDue || backups.hasWork
+        || hashCheck.hasWork || hasLateRequests)
   }
 
   /// Emits the applied mark, before any response that exposes that state. Until the member has
@@ -165,13 +155,7 @@ public struct StoreMember: ~Copyable, Core {
   private mutating func emitAppliedMark() {
     guard applied != lastMarked, catchUp.isComplete else { return }
     lastMarked = applied
-    effects.append(.mark(AppliedMark(applied)))
-  }
-
-  mutating func stop(_ reason: StopReason) {
-    guard !isStopped else { return }
-    isStopped = true
-    effects.append(.stop(reason))
+    output.emit(.mark(AppliedMark(applied)))
   }
 
   private mutating func tick() {
@@ -181,14 +165,15 @@ public struct StoreMember: ~Copyable, Core {
     stepRaft(.tick)
     campaignEarly()
     isExpiryDue = true
-    expireBackups()
-    requeueRejected()
+    backups.expire(at: now.instant, into: &output)
+    proposalQueue.requeueDeferred(at: now.instant)
     releaseHeldWrites()
     detectStalls()
     tickCatchUp()
     proposeMaintenance()
     tickSnapshot()
-    tickBootstrapCheck()
+    if raft.durableIndex > .zero { bootstrapCheck.finish() }
+    bootstrapCheck.query(membership.memberList.members, except: configuration.id, into: &output)
     tickHashCheck()
     tickRollbackDetector()
   }
@@ -196,10 +181,10 @@ public struct StoreMember: ~Copyable, Core {
   /// Does the work at the end of every step. Replication is emitted before the local disk write,
   /// and responses last.
   private mutating func finishStep() {
-    if !isStopped { continueHashCheck() }
-    guard !isStopped else { return }
+    if !output.isStopped { continueHashCheck() }
+    guard !output.isStopped else { return }
     applyCommitted()
-    guard !isStopped, keySpace.damagedSegment == nil else { return }
+    guard !output.isStopped, keySpace.damagedSegment == nil else { return }
     // Expire after applying, so that a write that commits in the step of its deadline gets its
     // result.
     if isExpiryDue { expireRequests() }
@@ -214,19 +199,16 @@ public struct StoreMember: ~Copyable, Core {
     let queued = (pendingWrites.nextNumber, reads.addedCount)
     if !keySpace.isApplying { serveKeySpace() }
     hasLateRequests = queued != (pendingWrites.nextNumber, reads.addedCount)
-    if !reply.isEmpty {
-      effects.append(.reply(reply))
-      reply = reply.nextBatch
-    }
+    output.flushReply()
     raftFrames.clearCache()
-    if membership.isRemoved { stop(.removed) }
+    if membership.isRemoved { output.stop(.removed) }
   }
 
   /// Does one step's share of all work that reads the key space.
   private mutating func serveKeySpace() {
     serveReads()
-    continueHashes()
-    continueBackups()
+    hashes.advance(bytesMax: configuration.limits.readBytesPerStep, header: header, into: &output)
+    backups.advance(storageVersion: configuration.storageVersion, into: &output)
     continueCompaction()
     advanceCheckpoint()
     pumpWatches()
@@ -244,21 +226,15 @@ public struct StoreMember: ~Copyable, Core {
     for effect in raftEffects {
       switch effect {
       case .persist(let request):
-        lastPersistRequested = request.sequence
+        heldMessages.persistRequested(request.sequence)
         log.append(
           PersistRequest(
             sequence: request.sequence, hardState: request.hardState,
             entries: configuration.encrypted(request.entries)))
       case .send(let message):
-        effects.append(.send(raftFrames.frame(message), to: message.to))
+        output.emit(.send(raftFrames.frame(message), to: message.to))
       case .sendAfterPersist(let message):
-        let frame = raftFrames.frame(message)
-        if lastPersistRequested <= lastPersistCompleted {
-          effects.append(.send(frame, to: message.to))
-        } else if heldMessages.count < Self.heldMessagesMax {
-          heldMessages.append(
-            HeldMessage(sequence: lastPersistRequested, peer: message.to, frame: frame))
-        }
+        heldMessages.send(raftFrames.frame(message), to: message.to, into: &output)
       case .committed:
         // Committed entries are applied at the end of the step, in slices.
         break
@@ -268,33 +244,26 @@ public struct StoreMember: ~Copyable, Core {
         catchUp.recordLeaderIndex(index)
         let index = configuration.wal.plantedBug.is(.readBeforeApplied) ? .zero : index
         if context != CatchUp.context { reads.confirm(context, at: index) }
-      case .readFailed(CatchUp.context):
-        catchUp.isReadPending = false
+      case .readFailed(CatchUp.context): catchUp.readFailed()
       case .readFailed(let context):
         counters.readsRetried += 1
         reads.retry(context)
       case .sendSnapshot(let metadata, let peer):
-        reportSnapshotOffer(metadata, to: peer)
+        // The peer fetches the data, and Raft repeats the offer until it is installed.
+        output.report(.snapshotOffered(to: peer, metadata.last.index))
       case .installSnapshot(let metadata, let leader):
-        startReceivingSnapshot(metadata, from: leader)
+        snapshots.start(metadata, from: leader, into: &output)
       }
     }
   }
 
-  mutating func send(_ frame: PeerFrame, to peer: NodeID) {
-    effects.append(.send([frame.encoded()], to: peer))
-  }
-
   private mutating func handleRoleChange(_ change: RoleChange) {
-    effects.append(.report(.roleChanged(change)))
-    if change.leader != nil, change.leader != counters.lastLeader {
-      counters.leaderChanges += 1
-      counters.lastLeader = change.leader
-    }
+    output.report(.roleChanged(change))
+    counters.observe(leader: change.leader)
     clusterClock = nil
     if configuration.wal.plantedBug.is(.writeProposedAgain) { requeueLost(before: change.term) }
     // Forwarded writes are valid only for the term in which they were sent.
-    rejectForwardedWrites()
+    proposalQueue.rejectForwarded(to: configuration.id, into: &output)
   }
 
   private mutating func receive(_ bytes: Bytes, from peer: NodeID) {
@@ -302,11 +271,11 @@ public struct StoreMember: ~Copyable, Core {
     do throws(PeerFrameError) {
       frame = try PeerFrame(decoding: bytes)
     } catch {
-      effects.append(.report(.malformedFrame(from: peer, error)))
+      output.report(.malformedFrame(from: peer, error))
       return
     }
     guard !membership.peers.removed.contains(peer) else {
-      if frame != .removed { send(.removed, to: peer) }
+      if frame != .removed { output.send(.removed, to: peer) }
       return
     }
     membership.liveness.received(from: peer)
@@ -314,15 +283,14 @@ public struct StoreMember: ~Copyable, Core {
     case .raft(let message):
       guard message.from == peer, message.to == configuration.id, fitsLog(message) else { return }
       clearAlarm(forDamaged: peer)
-      guard acceptsRaftMessages(from: peer) else {
-        sendBootstrapCheck(to: peer)
-        return
+      guard bootstrapCheck.acceptsRaftMessages(from: peer) else {
+        return output.send(.bootstrapCheck, to: peer)
       }
       // A heartbeat's commit index never exceeds what this member has acknowledged as durable.
       if case .heartbeat(let acknowledged, _) = message.body, acknowledged > raft.lastIndex,
         message.term >= raft.term
       {
-        return stop(.rolledBack(acknowledged: acknowledged, actual: raft.lastIndex))
+        return output.stop(.rolledBack(acknowledged: acknowledged, actual: raft.lastIndex))
       }
       stepRaft(.received(message))
     case .forward(let incarnation, let number, let term, let commands):
@@ -340,20 +308,22 @@ public struct StoreMember: ~Copyable, Core {
       receiveChunk(
         SnapshotChunk(snapshot: snapshot, file: file, offset: offset, total: total, bytes: bytes),
         from: peer)
-    case .snapshotExpired(let snapshot):
-      handleSnapshotExpired(snapshot, from: peer)
+    case .snapshotExpired: snapshots.restart(from: peer, into: &output)
     case .bootstrapCheck:
-      respondToBootstrapCheck(from: peer)
+      let isKnown = keySpace.memberAttributes.contains { $0.member == peer }
+      output.send(.bootstrapCheckResponse(isKnown: isKnown), to: peer)
     case .bootstrapCheckResponse(let isKnown):
-      handleBootstrapCheckResponse(from: peer, isKnown: isKnown)
+      guard membership.memberList[peer] != nil else { return }
+      bootstrapCheck.receiveResponse(from: peer, isKnown: isKnown, into: &output)
     case .memberList(let memberList): adoptMemberList(from: memberList)
-    case .watermarks(let watermark, let startup, let ownWatermark):
+    case .watermarks(let watermark, let startup, let own):
       clearAlarm(forDamaged: peer)
-      receive(watermark, startup: startup, own: ownWatermark, from: peer)
+      let reason = rollbackDetector.receive(watermark, startup: startup, own: own, from: peer)
+      if let reason { output.stop(bootstrapCheck.hasEmptyLog ? .alreadyBootstrapped : reason) }
     case .damaged: raiseAlarm(forDamaged: peer)
     case .hashRequest(let point): receiveHashRequest(point, from: peer)
     case .hashResponse(let point, let hash): receive(hash: hash, at: point, from: peer)
-    case .ping(let number): send(.pong(number), to: peer)
+    case .ping(let number): output.send(.pong(number), to: peer)
     case .pong(let number): receivePong(number, from: peer)
     case .removed: membership.isRemoved = true
     }
@@ -374,7 +344,7 @@ public struct StoreMember: ~Copyable, Core {
     do throws(WALError) {
       guard var operations = try log.flush() else { return }
       operations.append(LogEnd.update(to: log.end))
-      submit(operations, .log)
+      output.submit(operations, .log)
       prepareSpare()
     } catch {
       preconditionFailure("a member whose log failed has stopped")
@@ -383,84 +353,26 @@ public struct StoreMember: ~Copyable, Core {
 
   /// Submits the next write of a spare segment, if one is needed.
   private mutating func prepareSpare() {
-    if let operations = log.prepareSpare() { submit(operations, .spare) }
-  }
-
-  mutating func submit(_ operations: [DiskOperation], _ purpose: DiskQueue.Purpose) {
-    effects.append(.disk(operations, diskQueue.begin(purpose)))
+    if let operations = log.prepareSpare() { output.submit(operations, .spare) }
   }
 
   private mutating func diskCompleted(_ token: DiskToken) {
-    switch diskQueue.end(token) {
+    switch output.completeSubmission(token) {
     case .log:
-      rollbackDetector.durableTerm = log.hardState.term
+      rollbackDetector.recordDurable(log.hardState.term)
       if let sequence = log.completed() {
-        lastPersistCompleted = sequence
-        sendHeldMessages()
+        heldMessages.persistCompleted(sequence, into: &output)
         stepRaft(.persisted(sequence))
       }
     case .spare:
       log.sparePrepared()
       prepareSpare()
     case .checkpoint: handleCheckpointWrite()
-    case .snapshotSegment: snapshotSegmentWritten()
+    case .snapshotSegment:
+      snapshots.segmentWritten(into: &output)
+      installSnapshot()
     case .snapshotManifest: snapshotManifestWritten()
     case .housekeeping: break
     }
   }
-
-  private mutating func sendHeldMessages() {
-    while let message = heldMessages.first, message.sequence <= lastPersistCompleted {
-      _ = heldMessages.popFirst()
-      effects.append(.send(message.frame, to: message.peer))
-    }
-  }
-}
-
-/// The outstanding disk submissions, in order.
-struct DiskQueue {
-  enum Purpose {
-    case log
-    case spare
-    case checkpoint
-    case snapshotSegment
-    case snapshotManifest
-    /// Cleanup, such as recycling segments or removing files, which nothing waits for.
-    case housekeeping
-  }
-
-  private var outstanding = Deque<(token: DiskToken, purpose: Purpose)>()
-  private var next: UInt64 = 1
-
-  var oldest: DiskToken? { outstanding.first?.token }
-
-  mutating func begin(_ purpose: Purpose) -> DiskToken {
-    let token = DiskToken(next)
-    next += 1
-    outstanding.append((token, purpose))
-    return token
-  }
-
-  /// Completes the oldest submission. Traps if the disk completes out of order or twice.
-  mutating func end(_ token: DiskToken) -> Purpose {
-    guard let first = outstanding.popFirst(), first.token == token else {
-      preconditionFailure("submissions complete in order")
-    }
-    return first.purpose
-  }
-}
-
-/// Counters for metrics.
-struct MemberCounters {
-  var leaderChanges: UInt64 = 0
-  var lastLeader: NodeID?
-  var proposalsCommitted: UInt64 = 0
-  var proposalsApplied: UInt64 = 0
-  var proposalsFailed: UInt64 = 0
-  var readsFailed: UInt64 = 0
-  var ranges: UInt64 = 0
-  var rangesServed: UInt64 = 0
-  var readOnlyTransactions: UInt64 = 0
-  var readsRetried: UInt64 = 0
-  var watchEvents: UInt64 = 0
 }

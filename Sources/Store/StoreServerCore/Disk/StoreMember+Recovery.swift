@@ -59,11 +59,12 @@ extension StoreMember {
     self.raft = raft
     log = stored.log
     tornLogPosition = stored.tornPosition
-    checkpoint = CheckpointState(
-      stored: stored.checkpoint, files: Set(stored.checkpoint.segments))
+    checkpoint = Checkpointer(configuration, stored: stored.checkpoint)
+    snapshots = SnapshotReceiver(configuration)
     applied = stored.checkpoint.snapshot.last
-    catchUp = CatchUp(previousAppliedIndex: progress.lastApplied)
-    if configuration.wal.plantedBug.is(.servesBeforeCatchUp) { catchUp.complete() }
+    catchUp = CatchUp(
+      previousAppliedIndex: progress.lastApplied,
+      isComplete: configuration.wal.plantedBug.is(.servesBeforeCatchUp))
     membership = MembershipState(
       configuration: stored.checkpoint.snapshot.configuration,
       memberList: configuration.initialMemberList)
@@ -73,6 +74,7 @@ extension StoreMember {
     stalls = StallDetector(
       timeoutTicks: max(
         configuration.electionTicks, 1_000 / Int(max(1, configuration.heartbeat.milliseconds))))
+    ranges = OpenRanges(bytesPerStep: configuration.limits.readBytesPerStep)
     appliedAt = time.instant
     now = time
     // Each process starts at a random multiple of 2^32, so its request numbers do not overlap those
@@ -82,8 +84,7 @@ extension StoreMember {
     let startupPosition = DiskPosition(term: raft.term, index: raft.lastIndex)
     rollbackDetector = RollbackDetector(
       startup: DiskWatermark(incarnation: random.next(), position: startupPosition),
-      durableTerm: raft.term, peerWatermarks: watermarks,
-      nextWrite: time.instant)
+      watermarks: watermarks, at: time.instant)
     self.random = random
     autoCompaction = AutoCompaction(configuration.limits.autoCompaction, at: time.instant)
     keySpace = stored.keySpace
