@@ -47,13 +47,15 @@ struct KubeconfigFile {
     return "added context \(name) to \(path) and set it as the current context"
   }
 
-  /// Returns the file to replace. For a symbolic link, that is its target, so that the link is
-  /// preserved.
+  /// Returns the file to replace. For a symbolic link, that is its final target, so that every
+  /// link is preserved.
   private func target() throws(Errno) -> String {
-    guard Files.exists(path), try Files.status(path, followLinks: false).kind == .link else {
-      return path
+    var target = path
+    // A cycle of links does not count as an existing file.
+    while Files.exists(target), try Files.status(target, followLinks: false).kind == .link {
+      let link = try Files.linkTarget(target)
+      target = link.hasPrefix(bytes: "/") ? link : Files.directory(of: target) + "/" + link
     }
-    let link = try Files.linkTarget(path)
-    return link.hasPrefix(bytes: "/") ? link : Files.directory(of: path) + "/" + link
+    return target
   }
 }
