@@ -371,8 +371,10 @@ let tests: [String: [String]] = [
   "BaseTests": [],
   "CELTests": [],
   "CLICoreTests": [],
+  "CLITests": [],
   "ClusterCoreTests": ["Cryptography"],
   "ClusterHistoryTests": ["Simulator"],
+  "ClusterTests": [],
   "ConformanceTests": ["APIServer", "NodeAgent"],
   "ControllerRuntimeCoreTests": [],
   "CryptographyTests": ["Linux"],
@@ -519,11 +521,11 @@ let withAllPasses = ["PromQL", "Objects", "Schemas", "Registry", "NodeNetworkCor
 /// The targets that tests import with `@testable`. The release build exports their internal
 /// symbols, so that the tests link the same object files as the product.
 let testable = [
-  "APIServerCore", "AddOnBundles", "CLICore", "ClusterHistory", "Deflate", "DeliveryCore",
-  "DockerCore", "EventLoop", "ImageStoreCore", "Manual", "MesosCore", "MonitoringCore", "NodeAgent",
-  "NodeAgentCore", "NodeNetworkCore", "ObjectRules", "Objects", "PodHistory", "ReconcilerKit",
-  "ReconcilerRuntimeCore", "Reconcilers", "Schemas", "Simulator", "StoreClient", "StoreClientCore",
-  "StoreCommands", "StoreServer", "StoreServerCore", "Transport",
+  "APIServerCore", "AddOnBundles", "CLI", "CLICore", "Cluster", "ClusterHistory", "Deflate",
+  "DeliveryCore", "DockerCore", "EventLoop", "ImageStoreCore", "Manual", "MesosCore",
+  "MonitoringCore", "NodeAgent", "NodeAgentCore", "NodeNetworkCore", "ObjectRules", "Objects",
+  "PodHistory", "ReconcilerKit", "ReconcilerRuntimeCore", "Reconcilers", "Schemas", "Simulator",
+  "StoreClient", "StoreClientCore", "StoreCommands", "StoreServer", "StoreServerCore", "Transport",
 ]
 
 @MainActor func releaseSetting(of row: Row) -> SwiftSetting {

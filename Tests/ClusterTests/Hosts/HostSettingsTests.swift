@@ -1,0 +1,74 @@
+import Base
+import ClusterCore
+import CommandKit
+import Linux
+import Testing
+
+@testable import Cluster
+
+@Suite struct `Host settings` {
+  let cluster: TemporaryCluster
+  var settings: HostSettings { HostSettings(directory: cluster.directory) }
+
+  init() throws { cluster = try TemporaryCluster() }
+
+  @Test func `settings are read back as they were set, and empty values restore the defaults`()
+    throws
+  {
+    let values = [
+      "agent-flag.cluster-dns": "--cluster-dns=192.0.2.1\n--cluster-dns=192.0.2.2",
+      "apiserver-flag.log-level": "--log-level=debug", "quota-backend-bytes": "8388608",
+      "proxy-mode": "ipvs", "overlay": "wireguard", "dns-stub-domain": "a=192.0.2.1,b=192.0.2.2",
+    ]
+    for (key, value) in values {
+      var plan = ClusterPlan.singleHost()
+      plan.setValues([key: value])
+      #expect(try settings.values(in: ClusterPlan(decoding: plan.encoded)) == [key: value])
+      plan.setValues([key: ""])
+      #expect(plan == .singleHost(), "\(key)")
+    }
+  }
+
+  @Test func `a setting replaces only the flag with exactly its name, of its own component`() {
+    var plan = ClusterPlan.singleHost()
+    plan.nodeSettings.agentFlags = ["--log=a", "--log-level=info", "--log=b"]
+    plan.apiServerFlags = ["--log=a"]
+    plan.setValues(["agent-flag.log": "--log=c"])
+    #expect(plan.nodeSettings.agentFlags == ["--log-level=info", "--log=c"])
+    #expect(plan.apiServerFlags == ["--log=a"])
+  }
+
+  @Test func `a joining host overrides agent flags, and inherits no labels or taints`() {
+    var node = NodeSettings()
+    node.agentFlags = [
+      "--max-pods=5", "--log-level=debug", "--node-labels=a=b",
+      "--register-with-taints=a:NoSchedule",
+    ]
+    node.inheritAgentFlags(overriddenBy: ["--max-pods=9"])
+    #expect(node.agentFlags == ["--log-level=debug", "--max-pods=9"])
+  }
+
+  @Test func `only the known settings files are written or deleted`() throws {
+    try write("plan", to: cluster.directory.clusterFile)
+    try write("old", to: cluster.directory.schedulerFile)
+    try settings.writeFiles(
+      ["registries.yaml", "scheduler.yaml", "cluster.json", "../other"],
+      contents: ["registries.yaml": "new", "../other": "new"])
+    #expect(try settings.files() == ["registries.yaml": "new"])
+    #expect(Files.exists(cluster.directory.clusterFile) && !Files.exists(cluster.file("other")))
+  }
+
+  @Test func `a joining host adopts the settings, and the files that its roles need`() throws {
+    var shared = ClusterSettings()
+    shared.id = "1"
+    shared.set("agent-flag.max-pods", to: "--max-pods=9", local: nil)
+    for name in ["registries.yaml", "scheduler.yaml"] {
+      shared.set(name, to: SettingKey.value(ofFile: Bytes(name)), local: nil)
+      shared.files[name] = Base64.encode(Bytes(name))
+    }
+    var plan = ClusterPlan.of(.sample(2, .node), servers: [])
+    try settings.adopt(shared.limited(to: .node), in: &plan)
+    #expect(plan.nodeSettings.agentFlags == ["--max-pods=9"])
+    #expect(try settings.files() == ["registries.yaml": "registries.yaml"])
+  }
+}
