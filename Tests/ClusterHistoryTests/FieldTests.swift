@@ -93,4 +93,78 @@ import Testing
     }
     #expect(checked > 200)
   }
+
+  @Test func `a reversal without later changes returns the earlier object`() {
+    var generator = PRNG(seed: 3)
+    for _ in 0..<1000 {
+      let (before, after) = (random(&generator), random(&generator))
+      var reversal = FieldReversal()
+      #expect(reversal.revert(after, from: after, to: before) == before)
+      #expect(reversal.overwritten.isEmpty)
+    }
+  }
+
+  @Test func `each field is reverted on its own, and only a third value is a conflict`() {
+    var generator = PRNG(seed: 4)
+    let (names, values): ([String], [JSONValue?]) = (["a", "b", "c"], [nil, 1, 2, [3]])
+    for _ in 0..<2000 {
+      var versions = [JSONObject](repeating: object(["fixed": 0]), count: 3)
+      for index in 0..<9 { versions[index / 3][names[index % 3]] = values[generator.below(4)] }
+      let (before, after, current) = (versions[0], versions[1], versions[2])
+      let nested = versions.map { object(["spec": .object($0)]) }
+      var reversal = FieldReversal()
+      let result = reversal.revert(nested[2], from: nested[1], to: nested[0])
+      for name in names {
+        let wasChanged = before[name] != after[name]
+        #expect(result["spec"]?[name] == (wasChanged ? before : current)[name])
+        let isConflict = wasChanged && ![before[name], after[name]].contains(current[name])
+        #expect(reversal.hasOverwritten("spec.\(name)") == isConflict)
+      }
+    }
+  }
+
+  @Test func `a change in the opposite direction has the same paths, with swapped values`() {
+    var generator = PRNG(seed: 5)
+    for _ in 0..<1000 {
+      let (old, new) = (random(&generator), random(&generator))
+      let swapped = FieldChange.all(from: new, to: old).map {
+        FieldChange(path: $0.path, old: $0.new, new: $0.old)
+      }
+      #expect(Set(FieldChange.all(from: old, to: new)) == Set(swapped))
+      #expect(Set(swapped.map(\.path)).count == swapped.count)
+    }
+  }
+
+  @Test func `a name with a dot is quoted, so that it differs from a nested field`() {
+    let changes = FieldChange.all(from: nil, to: object(["data": ["a.b": 1, "a": ["b": 2]]]))
+    #expect(changes.map(\.path) == [#"data["a.b"]"#, "data.a.b"])
+  }
+
+  @Test func `a list with repeated names is compared as a whole`() {
+    let changes = FieldChange.all(
+      from: environment(["A": 1, "A": 2]), to: environment(["A": 1, "A": 3]))
+    #expect(changes.map(\.path) == ["env"])
+  }
+
+  @Test func `the status and the metadata of the server are not declared changes`() {
+    func version(_ number: JSONValue) -> JSONObject {
+      let metadata: JSONValue = [
+        "uid": number, "resourceVersion": number, "generation": number, "managedFields": [number],
+        "annotations": ["deployment.kubernetes.io/revision": number],
+      ]
+      return object(["metadata": metadata, "spec": ["replicas": number], "status": ["n": number]])
+    }
+    #expect(FieldChange.declared(from: version(1), to: version(2)).map(\.path) == ["spec.replicas"])
+  }
+
+  @Test func `the data and the annotations of a Secret are hidden`() {
+    let secret: JSONValue = [
+      "data": ["a": "sesame"], "type": "Opaque",
+      "metadata": ["annotations": ["copy": "sesame"], "labels": ["app": "web"]],
+    ]
+    let changes = FieldChange.all(from: nil, to: object(secret))
+    #expect(
+      changes.map { $0.json(of: .secret)["to"] } == ["(hidden)", "Opaque", "(hidden)", "web"])
+    #expect(changes.first?.json(of: .configMap)["to"] == "sesame")
+  }
 }

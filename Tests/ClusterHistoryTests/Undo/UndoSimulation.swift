@@ -167,25 +167,18 @@ final class UndoSimulation {
   ) {
     let client =
       user.isEmpty ? WriteOrigin.client(ofController: reconciler ?? "node") : Bytes(userAgent)
-    for write in transaction.writes {
-      guard case .object = write.key else { continue }
-      var (event, stored) = (EtcdAPI.Event(), KeyValue(key: write.key.bytes, modRevision: revision))
-      if case .put(_, let value) = write {
-        (stored.value, stored.version) = (value, existing.insert(write.key).inserted ? 1 : 2)
-      } else {
-        event.type = .delete
-        existing.remove(write.key)
-      }
-      event.kv = stored
-      event.origin = WriteOrigin(storeUser: "root", client: client, apiUser: Bytes(user)).encoded
-      do { try log.record(event, now: Self.time(of: revision)) } catch {
-        violations.append("\(error)")
-      }
-      guard let entry = log.index.entries.last, entry.revision == revision, !entry.isObserved else {
-        continue
-      }
-      trace.append(
-        "\(revision) \(user.isEmpty ? client.text : user) \(entry.operation) \(stored.key)")
+    let origin = WriteOrigin(storeUser: "root", client: client, apiUser: Bytes(user))
+    let count = log.index.entries.count
+    do {
+      try log.record(
+        transaction, at: revision, time: Self.time(of: revision), origin: origin,
+        existing: &existing)
+    } catch {
+      violations.append("\(error)")
+    }
+    for entry in log.index.entries[count...] where !entry.isObserved {
+      let key = log.index.key(of: entry)
+      trace.append("\(revision) \(user.isEmpty ? client.text : user) \(entry.operation) \(key)")
     }
   }
 }
