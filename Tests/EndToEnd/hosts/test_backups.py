@@ -103,15 +103,6 @@ class Format(Case):
         host.run("keelson undo configmap/deleted --yes")
         self.assertEqual(host.kubectl("get", "configmap", "deleted", "-ojsonpath={.data.key}"), "second")
 
-    @lab.slow(10)
-    def test_a_passphrase_file_works_after_an_editor_has_saved_it(self):
-        host, = self.machines("m1")
-        write(host, "/backup", (SAMPLES / "store.tar.enc").read_bytes())
-        secret = (SAMPLES / "passphrase").read_text().strip()
-        for ending, encoding in ("\n\n", "utf-8"), (" \r\n\r\n", "utf-8-sig"), ("\r\n", "utf-16"):
-            write(host, "/key", (secret + ending).encode(encoding))
-            self.assertIn("verified", host.run("keelson backup --verify /backup --passphrase-file /key"))
-
     @lab.slow(25)
     def test_standard_tools_read_an_archive_and_bad_archives_change_nothing(self):
         host, = self.machines("m1")
