@@ -11,7 +11,7 @@ public import Reconcilers
 public import Registry
 import Schemas
 
-/// The input of `keelson plan`. The command evaluates it on the store, or sends it to an API server.
+/// The input of `keelson plan`, which the command or an API server evaluates.
 public struct PlanRequest: Sendable {
   public var input = ManifestInput(files: [], namespace: "default", isNamespaceGiven: false)
   public var mode = ManifestApply.Mode.clientSide
