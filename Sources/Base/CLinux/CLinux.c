@@ -451,10 +451,6 @@ int clinux_nonblocking(int fd) {
   return flags < 0 ? -errno : (int)result(fcntl(fd, F_SETFL, flags | O_NONBLOCK));
 }
 
-int clinux_set_close_on_exec(int fd, int on) {
-  return result(fcntl(fd, F_SETFD, on ? FD_CLOEXEC : 0));
-}
-
 int clinux_duplicate(int fd) { return result(fcntl(fd, F_DUPFD_CLOEXEC, 3)); }
 
 int clinux_lock(int fd, int exclusive, int wait) {
@@ -659,8 +655,6 @@ int clinux_random(void *bytes, size_t count) {
   }
   return 0;
 }
-
-int clinux_thread_id(void) { return (int)syscall(SYS_gettid); }
 
 uint64_t clinux_thread_token(void) {
   static __thread char token;

@@ -180,17 +180,8 @@ int clinux_exited(int status) { return WIFEXITED(status); }
 int clinux_exit_code(int status) { return WEXITSTATUS(status); }
 int clinux_term_signal(int status) { return WIFSIGNALED(status) ? WTERMSIG(status) : 0; }
 
-int clinux_set_death_signal(int number) {
-  return prctl(PR_SET_PDEATHSIG, number, 0, 0, 0) < 0 ? -errno : 0;
-}
-
 int clinux_set_child_subreaper(void) {
   return prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0 ? -errno : 0;
-}
-
-int clinux_daemonize_session(void) {
-  pid_t session = setsid();
-  return session < 0 ? -errno : session;
 }
 
 int clinux_limit_open_files(uint64_t *soft, uint64_t *hard) {

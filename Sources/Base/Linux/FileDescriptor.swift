@@ -141,10 +141,6 @@ public struct FileDescriptor: ~Copyable, Sendable {
 
   public borrowing func unlock() throws(Errno) { _ = try check(clinux_unlock(rawValue)) }
 
-  public borrowing func setCloseOnExec(_ on: Bool) throws(Errno) {
-    _ = try check(clinux_set_close_on_exec(rawValue, on ? 1 : 0))
-  }
-
   public var isTerminal: Bool { clinux_is_terminal(rawValue) == 1 }
 
   private borrowing func readInto(

@@ -47,9 +47,6 @@ public enum Machine {
     return text(ofCString: buffer)
   }
 
-  /// The kernel's ID of the calling thread.
-  public static var threadID: Int32 { clinux_thread_id() }
-
   /// A value that identifies the calling thread among the running threads. Cheaper than `threadID`.
   public static var threadToken: UInt64 { clinux_thread_token() }
 
@@ -118,19 +115,9 @@ public enum Machine {
     unsafe CRC32C.acceleratedStep = hardwareChecksumStep
   }
 
-  /// Sets the signal that this process receives when its parent thread exits.
-  public static func setDeathSignal(_ signal: Signal?) throws(Errno) {
-    _ = try check(clinux_set_death_signal(signal?.number ?? 0))
-  }
-
   /// Makes orphaned descendants children of this process, so that it can reap them.
   public static func becomeSubreaper() throws(Errno) {
     _ = try check(clinux_set_child_subreaper())
-  }
-
-  /// Starts a session without a terminal. Fails if this process is a process group leader.
-  public static func startSession() throws(Errno) {
-    _ = try check(clinux_daemonize_session())
   }
 
   public static var processID: Int32 { clinux_process_id() }

@@ -20,14 +20,12 @@ public struct StatusCode: RawRepresentable, Hashable, Sendable {
   public static let conflict = Self(rawValue: 409)
   public static let gone = Self(rawValue: 410)
   public static let contentTooLarge = Self(rawValue: 413)
-  public static let unsupportedMediaType = Self(rawValue: 415)
   public static let unprocessableContent = Self(rawValue: 422)
   public static let tooManyRequests = Self(rawValue: 429)
   public static let headerFieldsTooLarge = Self(rawValue: 431)
   public static let internalServerError = Self(rawValue: 500)
   public static let notImplemented = Self(rawValue: 501)
   public static let serviceUnavailable = Self(rawValue: 503)
-  public static let gatewayTimeout = Self(rawValue: 504)
   public static let versionNotSupported = Self(rawValue: 505)
 
   /// The phrase of the status line; empty for codes that we do not send.

@@ -3,7 +3,6 @@
 extension EtcdStatus {
   // 1 Canceled
   public static let watchCanceled = EtcdStatus(code: 1, text: "etcdserver: watch canceled")
-  public static let requestCanceled = EtcdStatus(code: 1, text: "etcdserver: request canceled")
 
   // 3 InvalidArgument
   public static let keyNotProvided = EtcdStatus(code: 3, text: "etcdserver: key is not provided")
@@ -14,8 +13,6 @@ extension EtcdStatus {
     code: 3, text: "etcdserver: too many operations in txn request")
   public static let duplicateKey = EtcdStatus(
     code: 3, text: "etcdserver: duplicate key given in txn request")
-  public static let invalidClientAPIVersion = EtcdStatus(
-    code: 3, text: "etcdserver: invalid client api version")
   public static let invalidSortOption = EtcdStatus(code: 3, text: "etcdserver: invalid sort option")
   public static let invalidMemberURLs = EtcdStatus(
     code: 3, text: "etcdserver: given member URLs are invalid")
@@ -61,7 +58,6 @@ extension EtcdStatus {
     code: 9, text: "etcdserver: can only promote a learner member which is in sync with leader")
   public static let tooManyLearners = EtcdStatus(
     code: 9, text: "etcdserver: too many learner members in cluster")
-  public static let clusterIDMismatch = EtcdStatus(code: 9, text: "etcdserver: cluster ID mismatch")
   public static let rootUserMissing = EtcdStatus(
     code: 9, text: "etcdserver: root user does not exist")
   public static let rootRoleMissing = EtcdStatus(
@@ -82,10 +78,6 @@ extension EtcdStatus {
     code: 9, text: "etcdserver: rpc not supported for learner")
   public static let badLeaderTransferee = EtcdStatus(
     code: 9, text: "etcdserver: bad leader transferee")
-  public static let clusterVersionUnavailable = EtcdStatus(
-    code: 9, text: "etcdserver: cluster version not found during downgrade")
-  public static let downgradeInProgress = EtcdStatus(
-    code: 9, text: "etcdserver: cluster has a downgrade job in progress")
   public static let noDowngradeInProgress = EtcdStatus(
     code: 9, text: "etcdserver: no inflight downgrade job")
 
@@ -101,12 +93,6 @@ extension EtcdStatus {
   public static let leaderChanged = EtcdStatus(code: 14, text: "etcdserver: leader changed")
   public static let stopped = EtcdStatus(code: 14, text: "etcdserver: server stopped")
   public static let timedOut = EtcdStatus(code: 14, text: "etcdserver: request timed out")
-  public static let timedOutLeaderFailure = EtcdStatus(
-    code: 14, text: "etcdserver: request timed out, possibly due to previous leader failure")
-  public static let timedOutConnectionLost = EtcdStatus(
-    code: 14, text: "etcdserver: request timed out, possibly due to connection lost")
-  public static let timedOutWaitApplied = EtcdStatus(
-    code: 14, text: "etcdserver: request timed out, waiting for the applied index took too long")
   public static let unhealthy = EtcdStatus(code: 14, text: "etcdserver: unhealthy cluster")
 
   // 15 DataLoss

@@ -135,7 +135,6 @@ int64_t clinux_readlink(int folder, const char *path, char *buffer, size_t count
 int clinux_chmod(int folder, const char *path, uint32_t mode);
 int clinux_pipe(int fds[2]);
 int clinux_nonblocking(int fd);
-int clinux_set_close_on_exec(int fd, int on);
 int clinux_duplicate(int fd);
 // 1 where the lock was taken, 0 where another holds it.
 int clinux_lock(int fd, int exclusive, int wait);
@@ -222,9 +221,7 @@ int clinux_wait(int pid, int block, int *status);
 int clinux_exited(int status);
 int clinux_exit_code(int status);
 int clinux_term_signal(int status);
-int clinux_set_death_signal(int number);
 int clinux_set_child_subreaper(void);
-int clinux_daemonize_session(void);
 int clinux_limit_open_files(uint64_t *soft, uint64_t *hard);
 int clinux_set_limit_open_files(uint64_t soft, uint64_t hard);
 
@@ -260,7 +257,6 @@ typedef uint32_t (*clinux_crc32c_step)(uint32_t state, const void *bytes, long c
 clinux_crc32c_step clinux_crc32c_instruction(void);
 int clinux_processors(void);
 int clinux_random(void *bytes, size_t count);
-int clinux_thread_id(void);
 // Differs between threads that live at the same time; cheaper than the kernel's number.
 uint64_t clinux_thread_token(void);
 int clinux_process_id(void);

@@ -191,11 +191,6 @@ public struct HollowRuntime: Sendable {
     boot = Hex.digits(random.next())
   }
 
-  /// Disables random supervisor kills, so that a simulation can converge.
-  public mutating func stopLosingSupervisors() {
-    settings.supervisorLosses = .never
-  }
-
   /// A disabled fault consumes no random number, so it does not change other runs.
   private mutating func shouldInject(_ probability: Ratio) -> Bool {
     probability != .never && random.chance(probability)

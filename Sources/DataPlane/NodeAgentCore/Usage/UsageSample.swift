@@ -23,11 +23,6 @@ public struct UsageSample: Equatable, Sendable {
     self.node = node
     self.containers = containers
   }
-
-  /// The working set of each pod that has a running container, by pod UID.
-  public var workingSetBytesOfPods: [String: Int64] {
-    containers.reduce(into: [:]) { $0[$1.key.pod, default: 0] += $1.value.workingSetBytes }
-  }
 }
 
 /// One running attempt of a container.

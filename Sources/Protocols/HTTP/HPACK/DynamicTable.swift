@@ -45,7 +45,4 @@ struct DynamicTable: Sendable {
   private static func size(_ entry: Field) -> Int {
     entry.field.name.count + entry.field.value.count + 32
   }
-
-  /// Newest first.
-  var fields: [HeaderField] { (0..<entries.count).map { entries[$0].field } }
 }

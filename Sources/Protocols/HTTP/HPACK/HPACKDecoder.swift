@@ -75,8 +75,6 @@ public struct HPACKDecoder: Sendable {
 
   /// The size of the dynamic table, as defined in §4.1.
   package var tableBytes: Int { table.bytes }
-  /// The dynamic table, newest first.
-  package var tableFields: [HeaderField] { table.fields }
 }
 
 /// Parses one header block.

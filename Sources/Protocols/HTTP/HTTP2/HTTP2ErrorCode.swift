@@ -11,16 +11,12 @@ public struct HTTP2ErrorCode: RawRepresentable, Hashable, Sendable {
   public static let protocolError = Self(rawValue: 0x1)
   public static let internalError = Self(rawValue: 0x2)
   public static let flowControlError = Self(rawValue: 0x3)
-  public static let settingsTimeout = Self(rawValue: 0x4)
   public static let streamClosed = Self(rawValue: 0x5)
   public static let frameSizeError = Self(rawValue: 0x6)
   public static let refusedStream = Self(rawValue: 0x7)
   public static let cancel = Self(rawValue: 0x8)
   public static let compressionError = Self(rawValue: 0x9)
-  public static let connectError = Self(rawValue: 0xA)
   public static let enhanceYourCalm = Self(rawValue: 0xB)
-  public static let inadequateSecurity = Self(rawValue: 0xC)
-  public static let http11Required = Self(rawValue: 0xD)
 }
 
 /// A protocol violation by the peer that ends the whole connection.

@@ -16,17 +16,6 @@ public enum GRPCCallError: Error, Hashable, Sendable {
   /// The deadline expired. If the call was sent, the server may have processed it.
   case deadlineExceeded(wasSent: Bool)
   case cancelled
-
-  /// Whether the server may have acted on the call.
-  public var mayHaveBeenServed: Bool {
-    switch self {
-    case .status, .lost: true
-    case .deadlineExceeded(let wasSent): wasSent
-    // The caller cancelled the call and knows what it sent.
-    case .cancelled: true
-    case .unreachable, .notProcessed: false
-    }
-  }
 }
 
 /// The reason why a call in progress was interrupted.

@@ -25,9 +25,6 @@ extension KeySpace {
     return hub.position < revision || !hub.queue.isEmpty
   }
 
-  /// When `pumpWatches` must next be called for progress_notify, or nil if never.
-  public var nextWatchProgress: Instant? { hub.nextProgressScan }
-
   // MARK: Synced watchers
 
   /// Sends the next few revisions to synced watchers.
