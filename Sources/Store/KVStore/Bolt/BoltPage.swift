@@ -45,9 +45,7 @@ enum BoltPage {
   /// The flag of a leaf's element whose value is a bucket.
   static let bucketFlag: UInt32 = 1
 
-  static func checksum(_ meta: Bytes) -> UInt64 {
-    meta.array.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x0100_0000_01B3 }
-  }
+  static func checksum(_ meta: Bytes) -> UInt64 { FNV1a.hash(meta.array) }
 
   static func span(of count: Int) -> Int { (count + bytes - 1) / bytes }
 }

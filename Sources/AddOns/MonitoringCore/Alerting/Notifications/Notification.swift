@@ -60,11 +60,8 @@ extension Labels {
   /// Alertmanager's fingerprint of an alert: FNV-1a over its label names and values, each
   /// terminated by 0xFF.
   fileprivate var fingerprint: String {
-    var hash: UInt64 = 0xcbf2_9ce4_8422_2325
-    for text in pairs.flatMap({ [$0.name, $0.value] }) {
-      for byte in Array(text.utf8) + [0xFF] { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
-    }
-    return Hex.digits(hash)
+    Hex.digits(
+      FNV1a.hash(pairs.flatMap { [$0.name, $0.value] }.flatMap { Array($0.utf8) + [0xFF] }))
   }
 }
 
