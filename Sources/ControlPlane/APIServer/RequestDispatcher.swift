@@ -241,7 +241,7 @@ extension RequestID {
   }
 }
 
-extension RequestDispatcher: HTTPServerDelegate {
+extension RequestDispatcher: PlainHTTPDelegate {
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
     let id = RequestID(stream)
     let parsed = Self.apiRequest(request)
@@ -307,14 +307,5 @@ extension RequestDispatcher: HTTPServerDelegate {
 
   // MARK: - gRPC (not supported)
 
-  func callOpened(
-    _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer
-  ) -> CallAdmission {
-    .reject(GRPCStatus(.unimplemented, "this port serves the Kubernetes API, not gRPC"))
-  }
-
-  func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}
-  func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  func callClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  func callWritable(on stream: HTTPStreamID, tag: UInt32) {}
+  var grpcRejectionMessage: String { "this port serves the Kubernetes API, not gRPC" }
 }

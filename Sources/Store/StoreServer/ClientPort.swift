@@ -190,19 +190,10 @@ final class ClientPort: HTTPServerDelegate {
 }
 
 /// The delegate of `--listen-metrics-urls`, which serves neither gRPC nor the gateway.
-private final class MetricsPort: HTTPServerDelegate {
+private final class MetricsPort: PlainHTTPDelegate {
   weak var port: ClientPort?
 
-  func callOpened(
-    _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer
-  ) -> CallAdmission {
-    .reject(GRPCStatus(.unimplemented, "this port serves health and metrics only"))
-  }
-
-  func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}
-  func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  func callClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  func callWritable(on stream: HTTPStreamID, tag: UInt32) {}
+  var grpcRejectionMessage: String { "this port serves health and metrics only" }
   func requestClosed(on stream: HTTPStreamID) {}
 
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {

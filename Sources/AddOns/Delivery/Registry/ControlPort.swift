@@ -7,7 +7,7 @@ import Linux
 import Transport
 
 /// Serves `POST /collect` over HTTPS, only to cluster administrators.
-final class ControlPort: HTTPServerDelegate {
+final class ControlPort: PlainHTTPDelegate {
   private let collector: RegistryGarbageCollector
   private var server: HTTPServer?
 
@@ -50,14 +50,5 @@ final class ControlPort: HTTPServerDelegate {
 
   // MARK: - gRPC (not supported)
 
-  func callOpened(_ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer)
-    -> CallAdmission
-  {
-    .reject(GRPCStatus(.unimplemented, "this port is only for 'keelson registry collect'"))
-  }
-
-  func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}
-  func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  func callClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  func callWritable(on stream: HTTPStreamID, tag: UInt32) {}
+  var grpcRejectionMessage: String { "this port is only for 'keelson registry collect'" }
 }

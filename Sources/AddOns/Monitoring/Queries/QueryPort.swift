@@ -10,7 +10,7 @@ import Transport
 
 /// Serves the Prometheus HTTP API to clients inside the cluster. Other clients go through the API
 /// server.
-final class QueryPort: HTTPServerDelegate {
+final class QueryPort: PlainHTTPDelegate {
   typealias Parameters = [(String, String)]
 
   /// The handlers that return the `data` of a response, by path. They run on the event loop, and
@@ -138,14 +138,5 @@ final class QueryPort: HTTPServerDelegate {
 
   // MARK: - gRPC (not supported)
 
-  func callOpened(_ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer)
-    -> CallAdmission
-  {
-    .reject(GRPCStatus(.unimplemented, "this port only serves the Prometheus HTTP API"))
-  }
-
-  func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}
-  func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  func callClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  func callWritable(on stream: HTTPStreamID, tag: UInt32) {}
+  var grpcRejectionMessage: String { "this port only serves the Prometheus HTTP API" }
 }

@@ -9,19 +9,10 @@ import Transport
 
 /// The HTTP delegate for the port of a real or hollow agent. It accepts plain HTTP requests and
 /// rejects gRPC calls.
-protocol AgentPortDelegate: HTTPServerDelegate {}
+protocol AgentPortDelegate: PlainHTTPDelegate {}
 
 extension AgentPortDelegate {
-  func callOpened(
-    _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer
-  ) -> CallAdmission {
-    .reject(GRPCStatus(.unimplemented, "this port serves only logs, streams and metrics"))
-  }
-
-  func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}
-  func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  func callClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  func callWritable(on stream: HTTPStreamID, tag: UInt32) {}
+  var grpcRejectionMessage: String { "this port serves only logs, streams and metrics" }
 }
 
 extension AgentPortConfiguration {

@@ -40,5 +40,4 @@ final class HollowPort: AgentPortDelegate {
   }
 
   func requestClosed(on stream: HTTPStreamID) {}
-  func requestWritable(on stream: HTTPStreamID) {}
 }

@@ -18,7 +18,7 @@ public protocol AddOnService: AnyObject {
 }
 
 /// The HTTPS port of an add-on that serves another system's API to holders of the cluster's tokens.
-public final class AddOnServer: HTTPServerDelegate {
+public final class AddOnServer: PlainHTTPDelegate {
   private(set) var server: HTTPServer?
   private let service: any AddOnService
   private let tokens: TokenReviewer
@@ -113,14 +113,5 @@ public final class AddOnServer: HTTPServerDelegate {
 
   // MARK: - No gRPC
 
-  public func callOpened(_ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer)
-    -> CallAdmission
-  {
-    .reject(GRPCStatus(.unimplemented, "this port does not serve gRPC"))
-  }
-
-  public func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}
-  public func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  public func callClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  public func callWritable(on stream: HTTPStreamID, tag: UInt32) {}
+  public var grpcRejectionMessage: String { "this port does not serve gRPC" }
 }

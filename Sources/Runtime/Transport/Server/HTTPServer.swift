@@ -133,6 +133,25 @@ extension HTTPServerDelegate {
   }
 }
 
+/// The delegate of a server that rejects all gRPC calls.
+public protocol PlainHTTPDelegate: HTTPServerDelegate {
+  /// The message of the UNIMPLEMENTED status that a gRPC client receives.
+  var grpcRejectionMessage: String { get }
+}
+
+extension PlainHTTPDelegate {
+  public func callOpened(
+    _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer
+  ) -> CallAdmission {
+    .reject(GRPCStatus(.unimplemented, grpcRejectionMessage))
+  }
+
+  public func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}
+  public func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {}
+  public func callClosed(on stream: HTTPStreamID, tag: UInt32) {}
+  public func callWritable(on stream: HTTPStreamID, tag: UInt32) {}
+}
+
 /// The limits of a server. Waits without a timeout here rely on TCP keep-alive and pings.
 public struct HTTPServerLimits: Sendable {
   public var connectionsMax = 20_000

@@ -38,7 +38,7 @@ public final class PlainHTTPPort {
   public func close() { server.close() }
 }
 
-private final class PageResponder: HTTPServerDelegate {
+private final class PageResponder: PlainHTTPDelegate {
   private let page: (HTTPRequest) -> PlainHTTPPort.Page
   weak var server: HTTPServer?
 
@@ -57,14 +57,5 @@ private final class PageResponder: HTTPServerDelegate {
 
   // MARK: - gRPC is not served
 
-  func callOpened(
-    _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer
-  ) -> CallAdmission {
-    .reject(GRPCStatus(.unimplemented, "this port serves health and metrics only"))
-  }
-
-  func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}
-  func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  func callClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  func callWritable(on stream: HTTPStreamID, tag: UInt32) {}
+  var grpcRejectionMessage: String { "this port serves health and metrics only" }
 }

@@ -9,7 +9,7 @@ import Transport
 
 /// Serves a `BootstrapServer` over HTTPS. Client certificates are optional, and expired ones are
 /// accepted.
-final class BootstrapPort: HTTPServerDelegate {
+final class BootstrapPort: PlainHTTPDelegate {
   private let bootstrapServer: BootstrapServer
   private let loop: EventLoop
   private var server: HTTPServer?
@@ -67,14 +67,5 @@ final class BootstrapPort: HTTPServerDelegate {
 
   // MARK: - gRPC (unsupported)
 
-  func callOpened(_ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer)
-    -> CallAdmission
-  {
-    .reject(GRPCStatus(.unimplemented, "this port serves only keelson join"))
-  }
-
-  func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}
-  func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  func callClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  func callWritable(on stream: HTTPStreamID, tag: UInt32) {}
+  var grpcRejectionMessage: String { "this port serves only keelson join" }
 }
