@@ -93,8 +93,6 @@ private final class Exchange: ChannelDelegate {
   private var status = 0
   private var body = ByteBuffer()
 
-  func opened(_ channel: Channel) {}
-
   func received(_ bytes: Bytes, on channel: Channel) {
     var events: [HTTP1Event] = []
     parser.receive(bytes, into: &events)
@@ -130,8 +128,6 @@ private final class Exchange: ChannelDelegate {
   func peerClosed(_ channel: Channel) {
     end(.failure(BenchError.checkFailed("the API server closed a connection")))
   }
-
-  func congestionChanged(_ channel: Channel) {}
 
   func closed(_ channel: Channel, because reason: ChannelCloseReason) {
     end(.failure(BenchError.checkFailed("a connection to the API server was closed: \(reason)")))

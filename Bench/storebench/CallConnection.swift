@@ -98,8 +98,6 @@ final class CallConnection: TCPConnectionDelegate {
 
   func peerClosed(_ connection: TCPConnection) { failAll("the server closed the connection") }
 
-  func congestionChanged(_ connection: TCPConnection) {}
-
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {
     tcp = nil
     failAll("\(reason)")

@@ -116,8 +116,6 @@ final class GRPCLoadConnection: LoadConnection, TCPConnectionDelegate {
     generator.lost("closed by the server")
   }
 
-  func congestionChanged(_ connection: TCPConnection) {}
-
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {
     if tcp != nil { generator.lost("\(reason)") }
     tcp = nil

@@ -78,8 +78,6 @@ final class GatewayLoadConnection: LoadConnection, TCPConnectionDelegate {
 
   func peerClosed(_ connection: TCPConnection) { generator.lost("closed by the server") }
 
-  func congestionChanged(_ connection: TCPConnection) {}
-
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {
     if tcp.take() != nil { generator.lost("\(reason)") }
   }

@@ -47,7 +47,7 @@ public enum Machine {
     return text(ofCString: buffer)
   }
 
-  /// A value that identifies the calling thread among the running threads. Cheaper than `threadID`.
+  /// A value that identifies the calling thread among the running threads.
   public static var threadToken: UInt64 { clinux_thread_token() }
 
   /// The environment variables as `NAME=value`, in their original order.

@@ -305,7 +305,5 @@ extension RequestDispatcher: PlainHTTPDelegate {
     deliver(.writable(id))
   }
 
-  // MARK: - gRPC (not supported)
-
   var grpcRejectionMessage: String { "this port serves the Kubernetes API, not gRPC" }
 }

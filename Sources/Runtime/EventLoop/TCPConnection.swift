@@ -26,6 +26,11 @@ public protocol TCPConnectionDelegate: AnyObject {
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason)
 }
 
+extension TCPConnectionDelegate {
+  public func connected(_ connection: TCPConnection) {}
+  public func congestionChanged(_ connection: TCPConnection) {}
+}
+
 /// A TCP connection on a loop. Output is batched and written at the end of each loop iteration.
 ///
 /// The loop retains the connection, and the connection retains its delegate, until `closed` is

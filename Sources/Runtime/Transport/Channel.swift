@@ -29,6 +29,11 @@ public protocol ChannelDelegate: AnyObject {
   func closed(_ channel: Channel, because reason: ChannelCloseReason)
 }
 
+extension ChannelDelegate {
+  public func opened(_ channel: Channel) {}
+  public func congestionChanged(_ channel: Channel) {}
+}
+
 /// The configuration of a channel.
 public struct ChannelSettings: Sendable {
   /// The TLS context, or nil for plain TCP.

@@ -48,7 +48,5 @@ final class ControlPort: PlainHTTPDelegate {
     // The garbage collection continues, and its response is dropped.
   }
 
-  // MARK: - gRPC (not supported)
-
   var grpcRejectionMessage: String { "this port is only for 'keelson registry collect'" }
 }

@@ -136,7 +136,5 @@ final class QueryPort: PlainHTTPDelegate {
       StatusCode(rawValue: UInt16(response.status)), fields, body: response.body, on: stream)
   }
 
-  // MARK: - gRPC (not supported)
-
   var grpcRejectionMessage: String { "this port only serves the Prometheus HTTP API" }
 }

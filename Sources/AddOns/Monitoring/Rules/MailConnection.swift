@@ -60,7 +60,6 @@ final class MailConnection: ChannelDelegate {
   }
 
   func opened(_ channel: Channel) { wasConnected = true }
-  func congestionChanged(_ channel: Channel) {}
   func closed(_ channel: Channel, because reason: ChannelCloseReason) { fail("\(reason)") }
 
   func peerClosed(_ channel: Channel) {

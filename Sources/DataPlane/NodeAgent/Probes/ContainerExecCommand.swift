@@ -110,6 +110,4 @@ final class ContainerExecCommand: TCPConnectionDelegate {
   }
 
   func peerClosed(_ connection: TCPConnection) { connection.abort() }
-  func connected(_ connection: TCPConnection) {}
-  func congestionChanged(_ connection: TCPConnection) {}
 }

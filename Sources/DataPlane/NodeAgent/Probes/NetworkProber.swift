@@ -218,7 +218,6 @@ private final class ConnectionAttempt: TCPConnectionDelegate {
 
   func received(_ bytes: Bytes, on connection: TCPConnection) {}
   func peerClosed(_ connection: TCPConnection) {}
-  func congestionChanged(_ connection: TCPConnection) {}
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) { finish(reason) }
 
   private func finish(_ reason: TCPCloseReason?) {

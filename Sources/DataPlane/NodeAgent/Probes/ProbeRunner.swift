@@ -180,8 +180,6 @@ private final class ProbeSession: TCPConnectionDelegate {
 
   func peerClosed(_ connection: TCPConnection) { connection.abort() }
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) { kill() }
-  func connected(_ connection: TCPConnection) {}
-  func congestionChanged(_ connection: TCPConnection) {}
 }
 
 /// Identifies one container attempt in the `container` field of a request to the probe runner.

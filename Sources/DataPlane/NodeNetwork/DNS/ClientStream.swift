@@ -63,8 +63,6 @@ final class ClientStream: TCPConnectionDelegate {
     idleTimer = loop.schedule(after: Self.idleTimeout) { [self] in abort() }
   }
 
-  func connected(_ connection: TCPConnection) {}
-
   func received(_ bytes: Bytes, on connection: TCPConnection) {
     frames.append(bytes)
     processQueries()

@@ -91,8 +91,6 @@ final class UpstreamExchange: TCPConnectionDelegate {
     loop.submitLocally { completion(outcome) }
   }
 
-  func connected(_ connection: TCPConnection) {}
-  func congestionChanged(_ connection: TCPConnection) {}
   func peerClosed(_ connection: TCPConnection) { fail(.connectionReset) }
 
   func received(_ bytes: Bytes, on connection: TCPConnection) {

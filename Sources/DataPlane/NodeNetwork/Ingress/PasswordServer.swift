@@ -91,7 +91,5 @@ private final class LineReader: TCPConnectionDelegate {
   }
 
   func peerClosed(_ connection: TCPConnection) { connection.close() }
-  func connected(_ connection: TCPConnection) {}
-  func congestionChanged(_ connection: TCPConnection) {}
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {}
 }

@@ -111,7 +111,5 @@ public final class AddOnServer: PlainHTTPDelegate {
     }
   }
 
-  // MARK: - No gRPC
-
   public var grpcRejectionMessage: String { "this port does not serve gRPC" }
 }

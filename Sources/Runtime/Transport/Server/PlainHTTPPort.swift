@@ -55,7 +55,5 @@ private final class PageResponder: PlainHTTPDelegate {
     // Responses are sent immediately, so there is no state to release.
   }
 
-  // MARK: - gRPC is not served
-
   var grpcRejectionMessage: String { "this port serves health and metrics only" }
 }

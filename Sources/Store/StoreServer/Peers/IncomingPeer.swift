@@ -39,8 +39,6 @@ final class IncomingPeer: ChannelDelegate {
     channel?.abort()
   }
 
-  func opened(_ channel: Channel) {}
-
   func received(_ bytes: Bytes, on channel: Channel) {
     payloads.removeAll(keepingCapacity: true)
     do throws(PeerWireError) {
@@ -95,8 +93,6 @@ final class IncomingPeer: ChannelDelegate {
   func peerClosed(_ channel: Channel) {
     channel.abort()
   }
-
-  func congestionChanged(_ channel: Channel) {}
 
   func closed(_ channel: Channel, because reason: ChannelCloseReason) {
     cancelTimer()

@@ -75,8 +75,6 @@ final class MemberListQuery: ChannelDelegate {
     cancel()
   }
 
-  func congestionChanged(_ channel: Channel) {}
-
   func closed(_ channel: Channel, because cause: ChannelCloseReason) {
     guard self.channel.take() != nil else { return }
     reason = if case .connection(let error) = cause { error.description } else { "\(cause)" }

@@ -286,8 +286,6 @@ final class OutgoingPeer: ChannelDelegate {
     channel.abort()
   }
 
-  func congestionChanged(_ channel: Channel) {}
-
   func closed(_ channel: Channel, because reason: ChannelCloseReason) {
     cancelHandshakeTimer()
     switch state {

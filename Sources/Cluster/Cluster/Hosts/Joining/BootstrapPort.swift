@@ -65,7 +65,5 @@ final class BootstrapPort: PlainHTTPDelegate {
     // The response is discarded when it is ready.
   }
 
-  // MARK: - gRPC (unsupported)
-
   var grpcRejectionMessage: String { "this port serves only keelson join" }
 }

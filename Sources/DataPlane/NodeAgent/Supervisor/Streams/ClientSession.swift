@@ -123,8 +123,6 @@ final class ClientSession: TCPConnectionDelegate {
     request?.hasInput == true && target?.acceptsInput == true ? target : nil
   }
 
-  func connected(_ connection: TCPConnection) {}
-
   func congestionChanged(_ connection: TCPConnection) {
     target?.congestionChanged(of: self)
   }
