@@ -18,19 +18,12 @@ extension FlagSet {
 public func runAddOnProcess(
   _ name: String, _ values: FlagValues, start: (APIClient, EventLoop, Logger) throws -> AnyObject
 ) -> Int32 {
-  do {
+  runDaemon(name) {
     let loop = try EventLoop()
     try loop.respondToLivenessProbes()
     Signal.pipe.ignore()
     let logger = Logger(name, minimum: try values.logLevel())
     let worker = try start(values.apiClient(loop: loop), loop, logger)
     withExtendedLifetime(worker) { loop.run() }
-    return 0
-  } catch let error as BadFlag {
-    printError(error.message)
-    return 2
-  } catch {
-    printError("\(name): \(error)")
-    return 1
   }
 }

@@ -12,16 +12,7 @@ extension Command {
     MonitorFlags.declared
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
-      do {
-        try runMonitor(values)
-        return 0
-      } catch let error as BadFlag {
-        printError(error.message)
-        return 2
-      } catch {
-        printError("monitor: \(error)")
-        return 1
-      }
+      runDaemon("monitor") { try runMonitor(values) }
     }
   }
 }
@@ -32,9 +23,7 @@ private func runMonitor(_ values: FlagValues) throws {
   let loop = try EventLoop()
   try loop.respondToLivenessProbes()
   var isStopping = false
-  // Set this up before any other thread starts, so that no other thread receives the signals.
-  let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in isStopping = true }
-  Signal.pipe.ignore()
+  let signals = try loop.handleTermination { isStopping = true }
   try Machine.raiseOpenFilesLimit()
   let kubeconfig = values.text("kubeconfig")
   let client = kubeconfig.isEmpty ? nil : try APIClient(kubeconfig: kubeconfig, loop: loop)

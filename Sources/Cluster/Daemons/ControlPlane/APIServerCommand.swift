@@ -253,9 +253,7 @@ private func serve(
     let shutdown = GracefulShutdown(loop: loop) {
       logger.info("shutting down; closing watches and completing in-flight requests")
     }
-    // Set this up before any other thread starts, so that no other thread receives the signals.
-    let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in shutdown.begin() }
-    Signal.pipe.ignore()
+    let signals = try loop.handleTermination { shutdown.begin() }
     try Machine.raiseOpenFilesLimit()
     let client = try values.storeClient(loop: loop)
     var configuration = configuration

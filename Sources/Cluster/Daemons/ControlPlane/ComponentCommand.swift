@@ -235,16 +235,14 @@ struct ComponentCommand: Sendable {
   private func serve(
     _ values: FlagValues, _ selected: [any Reconciler], on address: SocketAddress, logger: Logger
   ) -> Int32 {
-    do {
+    runDaemon(name) {
       Machine.retainFreedMemory(blockBytes: 1 << 20, freeBytes: 2 << 20)
       let loop = try EventLoop()
       try loop.respondToLivenessProbes()
       let shutdown = GracefulShutdown(loop: loop) {
         logger.info("shutting down; leaving leader election")
       }
-      // Set this up before any other thread starts, so that no other thread receives the signals.
-      let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in shutdown.begin() }
-      Signal.pipe.ignore()
+      let signals = try loop.handleTermination { shutdown.begin() }
       let client = try values.storeClient(loop: loop, role: name)
       let host = values.text("host")
       var configuration = ControlComponent.Configuration(
@@ -279,13 +277,6 @@ struct ComponentCommand: Sendable {
       loop.run()
       port.close()
       signals.close()
-      return 0
-    } catch let error as BadFlag {
-      printError(error.message)
-      return 2
-    } catch {
-      printError("\(name): \(error)")
-      return 1
     }
   }
 }

@@ -19,7 +19,7 @@ extension Command {
 
 private func runAgent(_ values: FlagValues) -> Int32 {
   let logger = Logger("agent")
-  do {
+  return runDaemon("agent") {
     let loop = try EventLoop()
     try loop.respondToLivenessProbes()
     let shutdown = GracefulShutdown(loop: loop) { logger.info("shutting down; pods keep running") }
@@ -43,19 +43,6 @@ private func runAgent(_ values: FlagValues) -> Int32 {
     try agent.start()
     loop.run()
     signals.close()
-    return 0
-  } catch let error as BadFlag {
-    printError(error.message)
-    return 2
-  } catch let error as HostFailure {
-    printError("agent: \(error.message)")
-    return 1
-  } catch let error as NodeAgent.Failure {
-    printError("agent: \(error.message)")
-    return 1
-  } catch {
-    printError("agent: \(error)")
-    return 1
   }
 }
 
@@ -68,7 +55,7 @@ private func runHollowAgents(_ values: FlagValues) -> Int32 {
     return 2
   }
   var seeds = PRNG(seed: UInt64(bitPattern: values.integer("seed")))
-  do {
+  return runDaemon("agent") {
     let nodes = try (1...values.integer("hollow")).map { number in
       var node = HollowNode.Configuration(node: "\(prefix)\(number)", seed: seeds.next())
       node.address = AgentFlags(values: values).address
@@ -80,9 +67,7 @@ private func runHollowAgents(_ values: FlagValues) -> Int32 {
     let shutdown = GracefulShutdown(loop: loop) {
       logger.info("shutting down; simulated pods stop too")
     }
-    // Set this up before any other thread starts, so that no other thread receives the signals.
-    let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in shutdown.begin() }
-    Signal.pipe.ignore()
+    let signals = try loop.handleTermination { shutdown.begin() }
     // Each API server keeps a connection for each node.
     try Machine.raiseOpenFilesLimit()
     let client = try values.storeClient(loop: loop)
@@ -93,12 +78,5 @@ private func runHollowAgents(_ values: FlagValues) -> Int32 {
     agents.start()
     loop.run()
     signals.close()
-    return 0
-  } catch let error as BadFlag {
-    printError(error.message)
-    return 2
-  } catch {
-    printError("agent: \(error)")
-    return 1
   }
 }

@@ -11,16 +11,7 @@ extension Command {
     DNSFlags.declared
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
-      do {
-        try runNameServer(values)
-        return 0
-      } catch let error as BadFlag {
-        printError(error.message)
-        return 2
-      } catch {
-        printError("dns: \(error)")
-        return 1
-      }
+      runDaemon("dns") { try runNameServer(values) }
     }
   }
 }
@@ -33,9 +24,7 @@ private func runNameServer(_ values: FlagValues) throws {
   let loop = try EventLoop()
   try loop.respondToLivenessProbes()
   var isStopping = false
-  // Set this up before any other thread starts, so that no other thread receives the signals.
-  let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in isStopping = true }
-  Signal.pipe.ignore()
+  let signals = try loop.handleTermination { isStopping = true }
   try Machine.raiseOpenFilesLimit()
   let server = try DNSServer(settings, loop: loop, worker: WorkerPool(threads: 1), logger: logger)
   let feed = try NetworkFeed(values.networkOrigin(loop: loop), loop: loop, logger: logger) {

@@ -13,7 +13,7 @@ extension Command {
     ProxyFlags.declared
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
-      do {
+      runDaemon("proxy") {
         if values.boolean("cleanup") {
           try ProxyKernel.remove()
           try IngressServer.remove()
@@ -21,13 +21,6 @@ extension Command {
         } else {
           try runProxy(values)
         }
-        return 0
-      } catch let error as BadFlag {
-        printError(error.message)
-        return 2
-      } catch {
-        printError("proxy: \(error)")
-        return 1
       }
     }
   }
@@ -45,9 +38,7 @@ private func runProxy(_ values: FlagValues) throws {
   let shutdown = GracefulShutdown(loop: loop) {
     logger.info("shutting down; the forwarding rules stay in place")
   }
-  // Set this up before any other thread starts, so that no other thread receives the signals.
-  let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in shutdown.begin() }
-  Signal.pipe.ignore()
+  let signals = try loop.handleTermination { shutdown.begin() }
   let proxy = try ProxyProcess(
     settings, origin: values.networkOrigin(loop: loop), loop: loop, logger: logger)
   let port = try HealthPort.listening(

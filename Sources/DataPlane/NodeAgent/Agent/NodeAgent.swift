@@ -44,7 +44,7 @@ public final class NodeAgent {
   var parentCgroupSettings: [CgroupValues.Setting] = []
   private var onStopped: (() -> Void)?
 
-  public enum Failure: Error {
+  public enum Failure: Error, CustomStringConvertible {
     /// Another agent is using the directory.
     case locked(String)
     case system(String, Errno)
@@ -52,7 +52,7 @@ public final class NodeAgent {
     /// The host cannot enforce a setting.
     case configuration(String)
 
-    public var message: String {
+    public var description: String {
       switch self {
       case .locked(let path): "another node agent is using this directory: \(path) is locked"
       case .system(let operation, let errno): "\(operation): \(errno)"

@@ -24,10 +24,8 @@ extension Command {
 
   private static func serve(_ directory: ClusterDirectory) throws {
     let (loop, logger) = (try EventLoop(), Logger("keeper"))
-    // Set this up before any other thread starts, so that no other thread receives the signals.
-    let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in loop.stop() }
+    let signals = try loop.handleTermination { loop.stop() }
     try loop.respondToLivenessProbes()
-    Signal.pipe.ignore()
     let plan = try ClusterPlan.existing(in: directory)
     var port: BootstrapPort?
     if try plan.requireMembership().host.roles.contains(.controlPlane) {
