@@ -117,7 +117,6 @@ public struct Signal: Hashable, Comparable, Sendable {
 
   public static let hangUp = Signal(number: 1)
   public static let interrupt = Signal(number: 2)
-  public static let quit = Signal(number: 3)
   public static let kill = Signal(number: 9)
   public static let user1 = Signal(number: 10)
   public static let user2 = Signal(number: 12)

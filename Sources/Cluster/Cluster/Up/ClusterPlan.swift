@@ -117,7 +117,6 @@ public struct ClusterPlan: Hashable, Sendable {
     }
   }
 
-  static let membersMax = 5
   static let nodesMax = 100
 
   /// Returns the preferred ports of member `index`: 12379/12380, 22379/22380, ...

@@ -18,12 +18,6 @@ public enum QuotaCount {
     return json
   }
 
-  /// Whether the status has the same limits as the spec.
-  public static func isEnforced(_ quota: StoredObject) -> Bool {
-    let parsed = Quota(quota)
-    return parsed.enforced == parsed.hard
-  }
-
   /// Whether objects of the kind can use a resource that the quota limits.
   public static func applies(_ quota: StoredObject, _ kind: Kind) -> Bool {
     !Quota(quota).names(of: kind).isEmpty

@@ -44,9 +44,6 @@ public struct GatewayResponseEncoder: Sendable {
     return output.take()
   }
 
-  /// Whether `encode(part:)` has opened an object that `ending` must close.
-  public var isPartial: Bool { partial != nil }
-
   /// The last bytes of a response that ends successfully.
   public var ending: Bytes { partial.map { $0.openArray == 0 ? "}" : "]}" } ?? Bytes() }
 
