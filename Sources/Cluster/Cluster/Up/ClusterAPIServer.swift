@@ -1,7 +1,7 @@
-import JSON
+import ClusterCore
 
 /// An API server of a cluster on this host.
-struct ClusterAPIServer: Hashable, Sendable {
+struct ClusterAPIServer: Hashable, JSONRecord {
   /// The server's number, starting at 1.
   var number: Int
   /// The HTTPS port on 127.0.0.1.
@@ -15,21 +15,9 @@ struct ClusterAPIServer: Hashable, Sendable {
 
   static func defaultPort(_ number: Int) -> UInt16 { UInt16(6443 + number - 1) }
 
-  init(number: Int, port: UInt16) {
-    self.number = number
-    self.port = port
-  }
-
-  init?(_ json: JSONValue) {
-    guard let number = json["number"]?.int64, (1...Int64(Self.countMax)).contains(number),
-      let port = json["port"]?.int64.flatMap({ UInt16(exactly: $0) })
-    else { return nil }
-    self.init(number: Int(number), port: port)
-  }
-
-  var json: JSONValue {
-    [
-      "number": .number(JSONNumber(Int64(number))), "port": .number(JSONNumber(Int64(port))),
-    ]
-  }
+  static let jsonDefaults = ClusterAPIServer(number: 1, port: 0)
+  static let jsonMembers: Members = [
+    .required("number", \.number) { (1...countMax).contains($0) ? $0 : nil },
+    .required("port", \.port),
+  ]
 }

@@ -1,7 +1,7 @@
-import JSON
+import ClusterCore
 
 /// A control plane process. Each role has two replicas, of which one is the leader.
-struct ClusterComponent: Hashable, Sendable {
+struct ClusterComponent: Hashable, JSONRecord {
   var role: Role
   /// The replica number, 1 or 2.
   var number: Int
@@ -9,7 +9,7 @@ struct ClusterComponent: Hashable, Sendable {
   var metricsPort: UInt16
 
   /// The subcommand that it runs, and the O of its certificate.
-  enum Role: String, CaseIterable, Sendable {
+  enum Role: String, CaseIterable, JSONRepresentable {
     case controllerManager = "controller-manager"
     case scheduler
 
@@ -33,24 +33,10 @@ struct ClusterComponent: Hashable, Sendable {
     role.metricsPort + UInt16(10 * (number - 1))
   }
 
-  init(role: Role, number: Int, metricsPort: UInt16) {
-    self.role = role
-    self.number = number
-    self.metricsPort = metricsPort
-  }
-
-  init?(_ json: JSONValue) {
-    guard let role = json["role"]?.string.flatMap(Role.init(rawValue:)),
-      let number = json["number"]?.int64, (1...Int64(Self.replicaCount)).contains(number),
-      let port = json["metricsPort"]?.int64.flatMap({ UInt16(exactly: $0) })
-    else { return nil }
-    self.init(role: role, number: Int(number), metricsPort: port)
-  }
-
-  var json: JSONValue {
-    [
-      "role": .string(role.rawValue), "number": .number(JSONNumber(Int64(number))),
-      "metricsPort": .number(JSONNumber(Int64(metricsPort))),
-    ]
-  }
+  static let jsonDefaults = ClusterComponent(role: .scheduler, number: 1, metricsPort: 0)
+  static let jsonMembers: Members = [
+    .required("role", \.role),
+    .required("number", \.number) { (1...replicaCount).contains($0) ? $0 : nil },
+    .required("metricsPort", \.metricsPort),
+  ]
 }

@@ -43,7 +43,7 @@ public struct ClusterPlan: Hashable, Sendable {
     var apiServers: [ClusterAPIServer] = []
   }
 
-  struct Member: Hashable, Sendable {
+  struct Member: Hashable, JSONRecord {
     var name: String
     var clientPort: UInt16
     var peerPort: UInt16
@@ -79,30 +79,11 @@ public struct ClusterPlan: Hashable, Sendable {
       !host.isLoopback && ServiceRanges().nodePorts.contains(Int64(number)) ? number - 3000 : number
     }
 
-    init(name: String, clientPort: UInt16, peerPort: UInt16) {
-      self.name = name
-      self.clientPort = clientPort
-      self.peerPort = peerPort
-    }
-
-    init?(_ json: JSONValue) {
-      func port(_ name: String) -> UInt16? { json[name]?.int64.flatMap { UInt16(exactly: $0) } }
-      guard let name = json["name"]?.string, let client = port("clientPort"),
-        let peer = port("peerPort")
-      else { return nil }
-      self.init(name: name, clientPort: client, peerPort: peer)
-      nodePort = port("nodePort")
-    }
-
-    var json: JSONValue {
-      var object = JSONObject([.init(name: "name", value: .string(name))])
-      for (name, port) in [
-        ("clientPort", clientPort), ("peerPort", peerPort), ("nodePort", nodePort),
-      ] {
-        object[name] = port.map { .number(JSONNumber(Int64($0))) }
-      }
-      return .object(object)
-    }
+    static let jsonDefaults = Member(name: "", clientPort: 0, peerPort: 0)
+    static let jsonMembers: Members = [
+      .required("name", \.name), .required("clientPort", \.clientPort),
+      .required("peerPort", \.peerPort), .omittable("nodePort", \.nodePort),
+    ]
   }
 
   enum Failure: Error, Hashable, CustomStringConvertible {
@@ -203,8 +184,7 @@ public struct ClusterPlan: Hashable, Sendable {
       "certificateTerms": certificateValidity.json, "hasOneAuthority": .bool(hasSingleCA),
       "hasStaticPods": .bool(hasStaticPods), "apiServerFlags": .strings(apiServerFlags),
       "storeQuotaBytes": .number(storeQuotaBytes),
-      "controllerFlags": .object(
-        JSONObject(controllerFlags.sorted(by: <).map { .init(name: $0, value: .string($1)) })),
+      "controllerFlags": controllerFlags.json,
     ]
   }
 
@@ -225,9 +205,9 @@ public struct ClusterPlan: Hashable, Sendable {
       throw .invalid(field: "format")
     }
     try self.init(settings: value)
-    members = try Self.list("members", in: value, Member.init)
-    components = try Self.list("components", in: value, ClusterComponent.init)
-    apiServers = try Self.list("apiServers", in: value, ClusterAPIServer.init)
+    members = try Self.list("members", in: value, Member.decode)
+    components = try Self.list("components", in: value, ClusterComponent.decode)
+    apiServers = try Self.list("apiServers", in: value, ClusterAPIServer.decode)
     nodes = try Self.list("nodes", in: value) { $0.string }
     membership = try Self.field("membership", in: value, HostMembership.init)
     sharesDirectory = value["sharesFolder"]?.bool == true
@@ -242,7 +222,7 @@ public struct ClusterPlan: Hashable, Sendable {
   init(settings value: JSONValue) throws(Failure) {
     guard let token = value["token"]?.string else { throw .invalid(field: "token") }
     self.init(token: token, members: [], nodes: [])
-    nodeSettings = try Self.field("nodeSettings", in: value, NodeSettings.init) ?? nodeSettings
+    nodeSettings = try Self.field("nodeSettings", in: value, NodeSettings.decode) ?? nodeSettings
     network = try Self.field("network", in: value, NetworkPlan.init) ?? network
     certificateValidity =
       try Self.field("certificateTerms", in: value, CertificateValidity.init) ?? certificateValidity
@@ -250,9 +230,7 @@ public struct ClusterPlan: Hashable, Sendable {
     hasStaticPods = value["hasStaticPods"]?.bool == true
     apiServerFlags = try Self.list("apiServerFlags", in: value) { $0.string }
     storeQuotaBytes = value["storeQuotaBytes"]?.int64 ?? 0
-    for flag in value["controllerFlags"]?.object?.members ?? [] {
-      controllerFlags[flag.name] = flag.value.string
-    }
+    controllerFlags = value["controllerFlags"].flatMap([String: String].decode) ?? [:]
   }
 
   /// Returns nil for a field that an earlier version did not write.

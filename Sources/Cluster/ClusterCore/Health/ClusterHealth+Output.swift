@@ -98,18 +98,16 @@ extension ClusterHealth {
 
   public var json: JSONValue {
     let store: JSONValue = [
-      "hasQuorum": store.hasQuorum.map(JSONValue.bool) ?? .null,
-      "failureTolerance": .integer(store.failureTolerance.map { Int64($0) }),
-      "leader": .optional(store.leader?.name), "summary": .string(storeText),
-      "sizeBytes": .integer(store.largest?.sizeBytes),
-      "quotaBytes": .integer(store.largest?.quotaBytes),
-      "alarms": .array(store.alarmNames.map(JSONValue.string)),
-      "members": .array(store.members.map(\.json)),
+      "hasQuorum": store.hasQuorum.json, "failureTolerance": store.failureTolerance.json,
+      "leader": (store.leader?.name).json, "summary": .string(storeText),
+      "sizeBytes": (store.largest?.sizeBytes).json,
+      "quotaBytes": (store.largest?.quotaBytes).json,
+      "alarms": store.alarmNames.json, "members": store.members.json,
     ]
     let backup: JSONValue = [
       "summary": .string(backupText),
-      "ageSeconds": .integer(lastBackup.map { age(of: $0.success.time) }),
-      "records": snapshot.backups.map { .array($0.map(\.json)) } ?? .null,
+      "ageSeconds": lastBackup.map { age(of: $0.success.time) }.json,
+      "records": snapshot.backups.json,
     ]
     return [
       "needsAction": .bool(needsAction), "findings": .array(findings.map(\.json)),
@@ -119,13 +117,12 @@ extension ClusterHealth {
   }
 
   private func json(of host: ObservedHost) -> JSONValue {
-    [
+    let clockOffset = host.report.map { _ in host.clockOffsetSeconds - medianClockOffset }
+    return [
       "name": .string(host.name), "address": .string(host.address),
       "roles": .string("\(host.roles)"), "status": .string(status(of: host)),
-      "version": .optional(host.version), "nodes": .array(host.nodes.map(\.json)),
-      "clockOffsetSeconds": .integer(
-        host.report.map { _ in host.clockOffsetSeconds - medianClockOffset }),
-      "report": host.report?.json ?? .null,
+      "version": host.version.json, "nodes": host.nodes.json,
+      "clockOffsetSeconds": clockOffset.json, "report": host.report.json,
     ]
   }
 
@@ -171,7 +168,7 @@ extension HealthFinding {
     [
       "id": .string(id.rawValue), "severity": .string(severity.rawValue), "host": .string(host),
       "subject": .string(subject), "message": .string(message), "fix": .string(fix),
-      "cause": .optional(cause?.rawValue),
+      "cause": (cause?.rawValue).json,
     ]
   }
 }

@@ -56,25 +56,25 @@ public struct HostHealth: Hashable, Sendable {
   }
 
   /// The state of the host's record in the store.
-  public enum Registration: String, Sendable {
+  public enum Registration: String, JSONRepresentable {
     case registered, missing, removed
   }
 
   /// A supervised process.
   public struct Component: Hashable, Sendable {
-    public let name: String
-    public let kind: Kind
+    public internal(set) var name: String
+    public internal(set) var kind: Kind
     public var state: State
     /// The reason for a state other than `ready`.
     public var detail: String
     /// Faults that leave the rest of the component working, such as a missing route.
     public var problems: [String] = []
 
-    public enum Kind: String, CaseIterable, Sendable {
+    public enum Kind: String, CaseIterable, JSONRepresentable {
       case member, hostAgent, apiServer, controllerManager, scheduler, nodeAgent, proxy, dns, addOn
     }
 
-    public enum State: String, Sendable {
+    public enum State: String, JSONRepresentable {
       case ready, notReady, notResponding, notRunning, crashLooping
     }
 
@@ -88,9 +88,9 @@ public struct HostHealth: Hashable, Sendable {
 
   /// A file system that holds cluster data.
   public struct Disk: Hashable, Sendable {
-    public let path: String
-    public let totalBytes: Int64
-    public let availableBytes: Int64
+    public internal(set) var path: String
+    public internal(set) var totalBytes: Int64
+    public internal(set) var availableBytes: Int64
     /// Whether no space is available because all inodes are in use.
     public var lacksInodes = false
     /// The reason why the file system rejects all writes.
@@ -125,9 +125,9 @@ public struct HostHealth: Hashable, Sendable {
 
 /// The state of one store member, as the member itself reports it.
 public struct MemberHealth: Hashable, Sendable {
-  public let name: String
-  public let host: String
-  public let url: String
+  public internal(set) var name: String
+  public internal(set) var host: String
+  public internal(set) var url: String
   /// Why the status request failed, or nil if the member responded.
   public var failure: String?
   /// Whether a linearizable read succeeded, which proves that the member is part of a quorum.
@@ -169,7 +169,7 @@ public struct MemberHealth: Hashable, Sendable {
 
 /// The state of one node, as its agent last wrote it to the store.
 public struct NodeHealth: Hashable, Sendable {
-  public let name: String
+  public internal(set) var name: String
   public var hasHeartbeat: Bool
   /// The agent's reason why the node is not ready.
   public var notReady: String?

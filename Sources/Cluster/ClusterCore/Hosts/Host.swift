@@ -1,10 +1,9 @@
 public import Base
-public import JSON
 
 /// One host of a multi-host cluster, as stored under `/cluster/hosts/`.
-public struct Host: Hashable, Sendable {
+public struct Host: Hashable, JSONRecord {
   /// The host's name, which is also the name of its Node.
-  public let name: String
+  public private(set) var name: String
   /// The address at which other hosts reach it.
   public var address: IPv4Address
   public var roles: HostRoles
@@ -57,24 +56,12 @@ public struct Host: Hashable, Sendable {
     return isUnicast ? nil : "other hosts cannot reach the address \(address)"
   }
 
-  public init?(_ json: JSONValue?) {
-    guard let name = json?["name"]?.string,
-      let address = json?["address"]?.string.flatMap({ IPv4Address($0) }),
-      let roles = json?["roles"]?.string.flatMap({ HostRoles($0) }), let uid = json?["uid"]?.string,
-      let index = json?["podRangeIndex"]?.int64, (0..<1 << 16).contains(index)
-    else { return nil }
-    self.init(name: name, address: address, roles: roles)
-    self.uid = uid
-    podRangeIndex = Int(index)
-    isServing = json?["isServing"]?.bool == true
-    generation = min(max(0, json?["generation"]?.int64 ?? 0), Self.generationMax)
-  }
-
-  public var json: JSONValue {
-    [
-      "name": .string(name), "address": .string("\(address)"), "roles": .string("\(roles)"),
-      "uid": .string(uid), "podRangeIndex": .number(JSONNumber(Int64(podRangeIndex))),
-      "isServing": .bool(isServing), "generation": .number(JSONNumber(generation)),
-    ]
-  }
+  public static let jsonDefaults = Host(name: "", address: IPv4Address(bits: 0), roles: [])
+  public static let jsonMembers: Members = [
+    .required("name", \.name), .required("address", \.address), .required("roles", \.roles),
+    .required("uid", \.uid),
+    .required("podRangeIndex", \.podRangeIndex) { (0..<1 << 16).contains($0) ? $0 : nil },
+    .optional("isServing", \.isServing),
+    .optional("generation", \.generation) { min(max(0, $0), generationMax) },
+  ]
 }

@@ -1,8 +1,7 @@
 import Base
-public import JSON
 
 /// The status that a host agent records in the store for its host. Earlier releases record nothing.
-public struct HostAgentReport: Hashable, Sendable {
+public struct HostAgentReport: Hashable, JSONRecord {
   public var version: String
   /// Whether all client certificates of the host contain its uid.
   public var hasHostCertificates = false
@@ -17,7 +16,7 @@ public struct HostAgentReport: Hashable, Sendable {
   /// The settings for which the host keeps its own value.
   public var overrides: [String] = []
 
-  public enum State: String, Sendable {
+  public enum State: String, JSONRepresentable {
     case applied, waiting, failed
   }
 
@@ -25,30 +24,22 @@ public struct HostAgentReport: Hashable, Sendable {
     self.version = version
   }
 
-  /// Decodes the format of `json`, and fails if it is malformed. Strings are reduced to printable
-  /// characters, because a node writes them and a terminal shows them.
-  public init?(_ json: JSONValue?) {
-    guard let version = json?["version"]?.string,
-      let state = json?["state"]?.string.flatMap(State.init(rawValue:))
-    else { return nil }
-    (self.version, self.state) = (Self.printable(version), state)
-    hasHostCertificates = json?["hasHostCertificates"]?.bool == true
-    caGeneration = json?["authoritiesGeneration"]?.int64
-    settingsID = json?["settingsID"]?.string ?? ""
-    reason = Self.printable(json?["reason"]?.string ?? "")
-    overrides = (json?["overrides"]?.array ?? []).compactMap(\.string).map(Self.printable)
+  public static let jsonDefaults = HostAgentReport(version: "")
+  public static let jsonMembers: Members = [
+    .required("version", \.version) { printable($0) },
+    .optional("hasHostCertificates", \.hasHostCertificates), .optional("settingsID", \.settingsID),
+    .required("state", \.state), .optional("reason", \.printableReason),
+    .optional("overrides", \.overrides) { $0.map(printable) },
+    .optional("authoritiesGeneration", \.caGeneration),
+  ]
+
+  private var printableReason: String {
+    get { Self.printable(reason) }
+    set { reason = Self.printable(newValue) }
   }
 
-  public var json: JSONValue {
-    [
-      "version": .string(version), "hasHostCertificates": .bool(hasHostCertificates),
-      "settingsID": .string(settingsID), "state": .string(state.rawValue),
-      "reason": .string(Self.printable(reason)), "overrides": .array(overrides.map { .string($0) }),
-      "authoritiesGeneration": caGeneration.map { .number(JSONNumber($0)) } ?? .null,
-    ]
-  }
-
-  /// Returns the start of the first line, in printable ASCII.
+  /// Returns the start of the first line, in printable ASCII, because a node writes these strings
+  /// and a terminal shows them.
   private static func printable(_ text: String) -> String {
     let line = text.utf8.prefix { $0 != 10 }.prefix(400)
     return String(decoding: line.map { (32..<127).contains($0) ? $0 : 63 }, as: UTF8.self)

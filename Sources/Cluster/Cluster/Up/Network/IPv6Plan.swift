@@ -1,27 +1,20 @@
 import Base
-import JSON
+import ClusterCore
 
 /// The IPv6 ranges of a dual-stack cluster. The defaults are unique local addresses (RFC 4193) that
 /// resemble the IPv4 defaults.
-struct IPv6Plan: Hashable, Sendable {
+struct IPv6Plan: Hashable, JSONRecord {
   /// The pod range. Each node gets a /64 of it.
   var clusterRange = range(0x244, prefixLength: 56)
   var nodeRange = range(0x243, prefixLength: 64)
 
   static let serviceRange = range(0x96, prefixLength: 112)
 
-  init() {}
-
-  init?(_ json: JSONValue) {
-    guard let pods = json["clusterCIDR"]?.string.flatMap({ IPRange($0) }), pods.family == .v6,
-      let nodes = json["nodeCIDR"]?.string.flatMap({ IPRange($0) }), nodes.family == .v6
-    else { return nil }
-    (clusterRange, nodeRange) = (pods, nodes)
-  }
-
-  var json: JSONValue {
-    ["clusterCIDR": .string("\(clusterRange)"), "nodeCIDR": .string("\(nodeRange)")]
-  }
+  static let jsonDefaults = IPv6Plan()
+  static let jsonMembers: Members = [
+    .required("clusterCIDR", \.clusterRange) { $0.family == .v6 ? $0 : nil },
+    .required("nodeCIDR", \.nodeRange) { $0.family == .v6 ? $0 : nil },
+  ]
 
   /// Returns fd00:10:`group`::/`prefixLength`.
   private static func range(_ group: UInt128, prefixLength: UInt8) -> IPRange {

@@ -1,14 +1,13 @@
 public import Base
-public import JSON
 
 /// The result of starting a backup's store and API server in isolation.
-public struct RehearsalResult: Hashable, Sendable {
-  public let outcome: Outcome
-  public let time: WallTime
+public struct RehearsalResult: Hashable, JSONRecord {
+  public private(set) var outcome: Outcome
+  public private(set) var time: WallTime
   /// A summary of the data that was read, or the error.
-  public let message: String
+  public private(set) var message: String
 
-  public enum Outcome: String, Sendable {
+  public enum Outcome: String, JSONRepresentable {
     case passed, failed
     /// The host lacks the permissions or the memory, so nothing is known about the backup.
     case skipped
@@ -19,17 +18,9 @@ public struct RehearsalResult: Hashable, Sendable {
     self.message = String(message.prefix(1000)).printable
   }
 
-  public init?(_ json: JSONValue?) {
-    guard let outcome = json?["outcome"]?.string.flatMap(Outcome.init),
-      let time = json?["time"]?.string.flatMap({ WallTime(rfc3339: $0) })
-    else { return nil }
-    self.init(outcome, time: time, json?["message"]?.string ?? "")
-  }
-
-  public var json: JSONValue {
-    [
-      "outcome": .string(outcome.rawValue), "time": .string(time.rfc3339),
-      "message": .string(message),
-    ]
-  }
+  public static let jsonDefaults = RehearsalResult(.failed, time: WallTime(milliseconds: 0), "")
+  public static let jsonMembers: Members = [
+    .required("outcome", \.outcome), .required("time", \.time),
+    .optional("message", \.message) { String($0.prefix(1000)).printable },
+  ]
 }

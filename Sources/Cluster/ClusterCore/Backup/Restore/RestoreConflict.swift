@@ -6,7 +6,7 @@ public import JSON
 /// An original that has served since the restore has data and workloads that the copy lacks, so it
 /// keeps running, and both clusters report the conflict. Otherwise, the original stops. A cluster
 /// is serving if it has a quorum and a connected node.
-public struct RestoreConflict: Hashable, Sendable {
+public struct RestoreConflict: Hashable, JSONRecord {
   /// When this host last restored a backup.
   public var restored: WallTime?
   /// When this host last saw its cluster serve.
@@ -22,20 +22,14 @@ public struct RestoreConflict: Hashable, Sendable {
   public static let startupPeriod = Duration.seconds(30)
   private static let observationTTL = Duration.seconds(30)
 
-  public init(_ json: JSONValue? = .none) {
-    func time(_ name: String) -> WallTime? { json?[name]?.string.flatMap { WallTime(rfc3339: $0) } }
-    func address(_ name: String) -> IPv4Address? { json?[name]?.string.flatMap { IPv4Address($0) } }
-    (restored, lastServed, otherSeen) = (time("restored"), time("lastServed"), time("otherSeen"))
-    (replacedBy, other) = (address("replacedBy"), address("other"))
-  }
+  public init(_ json: JSONValue? = .none) { _ = readMembers(of: json) }
 
-  public var json: JSONValue {
-    [
-      "restored": .optional(restored?.rfc3339), "lastServed": .optional(lastServed?.rfc3339),
-      "replacedBy": .optional(replacedBy?.description), "other": .optional(other?.description),
-      "otherSeen": .optional(otherSeen?.rfc3339),
-    ]
-  }
+  public static let jsonDefaults = RestoreConflict()
+  public static let jsonMembers: Members = [
+    .optional("restored", \.restored), .optional("lastServed", \.lastServed),
+    .optional("replacedBy", \.replacedBy), .optional("other", \.other),
+    .optional("otherSeen", \.otherSeen),
+  ]
 
   // MARK: - The restored cluster
 

@@ -1,8 +1,7 @@
 import Base
-public import JSON
 
 /// The record of a restore that has started to change a host and has not finished.
-public struct RestoreJournal: Hashable, Sendable {
+public struct RestoreJournal: Hashable, JSONRecord {
   /// The `BackupManifest.identifier` of the archive.
   public var archive: String
   /// Whether the cluster directory was empty before the first attempt.
@@ -14,17 +13,11 @@ public struct RestoreJournal: Hashable, Sendable {
     (self.archive, self.isNewHost) = (archive, isNewHost)
   }
 
-  public init?(_ json: JSONValue?) {
-    guard let archive = json?["archive"]?.string, let isNewHost = json?["isNewHost"]?.bool else {
-      return nil
-    }
-    self.init(archive: archive, isNewHost: isNewHost)
-    isInstalled = json?["isInstalled"]?.bool == true
-  }
-
-  public var json: JSONValue {
-    ["archive": .string(archive), "isNewHost": .bool(isNewHost), "isInstalled": .bool(isInstalled)]
-  }
+  public static let jsonDefaults = RestoreJournal(archive: "", isNewHost: false)
+  public static let jsonMembers: Members = [
+    .required("archive", \.archive), .required("isNewHost", \.isNewHost),
+    .optional("isInstalled", \.isInstalled),
+  ]
 }
 
 extension BackupManifest {

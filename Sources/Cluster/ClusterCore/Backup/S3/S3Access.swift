@@ -1,7 +1,5 @@
-import JSON
-
 /// The server and the credentials for requests to S3-compatible storage.
-public struct S3Access: Hashable, Sendable {
+public struct S3Access: Hashable, JSONRecord {
   /// A URL without a path, such as `https://s3.example.com:9000`.
   public var endpoint: String
   public var region: String
@@ -20,25 +18,13 @@ public struct S3Access: Hashable, Sendable {
     self.secretAccessKey = secretAccessKey
   }
 
-  init?(_ json: JSONValue?) {
-    guard let endpoint = json?["endpoint"]?.string, let region = json?["region"]?.string,
-      let id = json?["accessKeyID"]?.string, let secret = json?["secretAccessKey"]?.string
-    else { return nil }
-    self.init(endpoint: endpoint, region: region, accessKeyID: id, secretAccessKey: secret)
-    isVirtualHosted = json?["virtualHosted"]?.bool == true
-    sessionToken = json?["sessionToken"]?.string
-    certificateAuthority = json?["certificateAuthority"]?.string
-  }
-
-  var json: JSONValue {
-    var object = JSONObject()
-    object["endpoint"] = .string(endpoint)
-    object["region"] = .string(region)
-    object["accessKeyID"] = .string(accessKeyID)
-    object["secretAccessKey"] = .string(secretAccessKey)
-    object["sessionToken"] = sessionToken.map(JSONValue.string)
-    object["certificateAuthority"] = certificateAuthority.map(JSONValue.string)
-    if isVirtualHosted { object["virtualHosted"] = true }
-    return .object(object)
-  }
+  public static let jsonDefaults = S3Access(
+    endpoint: "", region: "", accessKeyID: "", secretAccessKey: "")
+  public static let jsonMembers: Members = [
+    .required("endpoint", \.endpoint), .required("region", \.region),
+    .required("accessKeyID", \.accessKeyID), .required("secretAccessKey", \.secretAccessKey),
+    .omittable("sessionToken", \.sessionToken),
+    .omittable("certificateAuthority", \.certificateAuthority),
+    .omittable("virtualHosted", \.isVirtualHosted),
+  ]
 }

@@ -1,11 +1,10 @@
 public import Base
-public import JSON
 
 /// The state of one host's scheduled backups, stored under `BackupRecord.key(of:)`. Nodes can read
 /// that key, so a record must contain no secret.
-public struct BackupRecord: Hashable, Sendable {
+public struct BackupRecord: Hashable, JSONRecord {
   /// The host that takes the backups. In a single-host cluster it is `BackupRecord.singleHost`.
-  public let host: String
+  public private(set) var host: String
   /// The time between scheduled backups, or nil if they are turned off.
   public var interval: Duration?
   /// When the host began to take backups. It shows how long a first backup has been missing.
@@ -17,16 +16,16 @@ public struct BackupRecord: Hashable, Sendable {
   /// The value of `BackupSettings.isPaused`.
   public var isPaused = false
 
-  public struct Success: Hashable, Sendable {
-    public let time: WallTime
+  public struct Success: Hashable, JSONRecord {
+    public private(set) var time: WallTime
     /// A path on the host, or an `s3://` URL.
-    public let location: String
-    public let sizeBytes: Int64
-    public let omittedVolumes: OmittedVolumes?
+    public private(set) var location: String
+    public private(set) var sizeBytes: Int64
+    public private(set) var omittedVolumes: OmittedVolumes?
     /// The reasons why the backup lacks the history or the data of an add-on.
-    public let omittedData: [String]
+    public private(set) var omittedData: [String]
     /// Nil if it was not recorded.
-    public let isEncrypted: Bool?
+    public private(set) var isEncrypted: Bool?
 
     public init(
       time: WallTime, location: String, sizeBytes: Int64, omittedVolumes: OmittedVolumes? = nil,
@@ -39,19 +38,33 @@ public struct BackupRecord: Hashable, Sendable {
       self.location = location
       self.sizeBytes = sizeBytes
     }
+
+    public static let jsonDefaults = Success(
+      time: WallTime(milliseconds: 0), location: "", sizeBytes: 0)
+    public static let jsonMembers: Members = [
+      .required("time", \.time), .optional("location", \.location),
+      .optional("sizeBytes", \.sizeBytes), .optional("omittedVolumes", \.omittedVolumes),
+      .optional("omittedData", \.omittedData), .optional("isEncrypted", \.isEncrypted),
+    ]
   }
 
-  public struct Failure: Hashable, Sendable {
-    public let time: WallTime
-    public let message: String
+  public struct Failure: Hashable, JSONRecord {
+    public private(set) var time: WallTime
+    public private(set) var message: String
     /// The number of consecutive failures, including this one.
-    public let count: Int
+    public private(set) var count: Int
 
     public init(time: WallTime, message: String, count: Int) {
       self.time = time
       self.message = message
       self.count = count
     }
+
+    public static let jsonDefaults = Failure(time: WallTime(milliseconds: 0), message: "", count: 1)
+    public static let jsonMembers: Members = [
+      .required("time", \.time), .optional("message", \.message),
+      .optional("count", \.count) { min(max($0, 1), 1 << 30) },
+    ]
   }
 
   public static let keyPrefix = "/cluster/backups/"
@@ -66,56 +79,18 @@ public struct BackupRecord: Hashable, Sendable {
     self.since = since
   }
 
-  public init?(_ json: JSONValue?) {
-    guard let host = json?["host"]?.string, let since = Self.time(json?["since"]) else {
-      return nil
-    }
-    let seconds = json?["intervalSeconds"]?.int64 ?? 0
-    self.init(host: host, interval: seconds > 0 ? .seconds(seconds) : nil, since: since)
-    isPaused = json?["paused"]?.bool == true
-    lastRehearsal = RehearsalResult(json?["lastRehearsal"])
-    if let success = json?["lastSuccess"], let time = Self.time(success["time"]) {
-      lastSuccess = Success(
-        time: time, location: success["location"]?.string ?? "",
-        sizeBytes: success["sizeBytes"]?.int64 ?? 0,
-        omittedVolumes: OmittedVolumes(success["omittedVolumes"]),
-        omittedData: (success["omittedData"]?.array ?? []).compactMap(\.string),
-        isEncrypted: success["isEncrypted"]?.bool)
-    }
-    if let failure = json?["lastFailure"], let time = Self.time(failure["time"]) {
-      lastFailure = Failure(
-        time: time, message: failure["message"]?.string ?? "",
-        count: Int(min(max(failure["count"]?.int64 ?? 1, 1), 1 << 30)))
-    }
-  }
+  public static let jsonDefaults = BackupRecord(
+    host: "", interval: nil, since: WallTime(milliseconds: 0))
+  public static let jsonMembers: Members = [
+    .required("host", \.host), .optional("intervalSeconds", \.intervalSeconds),
+    .required("since", \.since), .omittable("lastSuccess", \.lastSuccess),
+    .omittable("lastFailure", \.lastFailure), .omittable("paused", \.isPaused),
+    .omittable("lastRehearsal", \.lastRehearsal),
+  ]
 
-  /// The stored form. An `intervalSeconds` of 0 means that scheduled backups are turned off.
-  public var json: JSONValue {
-    var object = JSONObject()
-    object["host"] = .string(host)
-    object["intervalSeconds"] = .number(JSONNumber(interval?.components.seconds ?? 0))
-    object["since"] = .string(since.rfc3339)
-    object["lastSuccess"] = lastSuccess.map {
-      [
-        "time": .string($0.time.rfc3339), "location": .string($0.location),
-        "sizeBytes": .number(JSONNumber($0.sizeBytes)),
-        "omittedVolumes": $0.omittedVolumes?.json ?? .null,
-        "omittedData": .array($0.omittedData.map(JSONValue.string)),
-        "isEncrypted": $0.isEncrypted.map(JSONValue.bool) ?? .null,
-      ]
-    }
-    object["lastFailure"] = lastFailure.map {
-      [
-        "time": .string($0.time.rfc3339), "message": .string($0.message),
-        "count": .number(JSONNumber(Int64($0.count))),
-      ]
-    }
-    if isPaused { object["paused"] = true }
-    object["lastRehearsal"] = lastRehearsal?.json
-    return .object(object)
-  }
-
-  private static func time(_ json: JSONValue?) -> WallTime? {
-    json?.string.flatMap { WallTime(rfc3339: $0) }
+  /// The stored form of `interval`. It is 0 if scheduled backups are turned off.
+  private var intervalSeconds: Int64 {
+    get { interval?.components.seconds ?? 0 }
+    set { interval = newValue > 0 ? .seconds(newValue) : nil }
   }
 }

@@ -1,22 +1,18 @@
 import Base
-import JSON
 
 /// Decides which of a host's scheduled backups expire in one destination.
 ///
 /// The last backup with a copy of a volume never expires while later backups fail to copy it.
-public struct BackupRetention: Hashable, Sendable {
+public struct BackupRetention: Hashable, JSONRecord {
   /// The newest backup at the previous decision.
   private var previous: String?
   /// The last backup with a copy of each volume that `previous` lacks.
-  private var lastCopies: [String: String]
+  private var lastCopies: [String: String] = [:]
 
-  init(_ json: JSONValue?) {
-    (previous, lastCopies) = (json?["previous"]?.string, json?["lastCopies"]?.stringsByName ?? [:])
-  }
-
-  var json: JSONValue {
-    ["previous": .optional(previous), "lastCopies": .strings(byName: lastCopies)]
-  }
+  public static let jsonDefaults = BackupRetention()
+  public static let jsonMembers: Members = [
+    .optional("previous", \.previous), .optional("lastCopies", \.lastCopies),
+  ]
 
   /// Returns the files to delete after the backup `newest`, which failed to copy `missingVolumes`.
   public mutating func expired(

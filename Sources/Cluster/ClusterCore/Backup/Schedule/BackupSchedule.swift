@@ -1,9 +1,8 @@
 public import Base
-public import JSON
 
 /// One host's state for scheduled backups, which decides when to take the next one. It is saved on
 /// the host, so that it also advances while the store rejects writes.
-public struct BackupSchedule: Hashable, Sendable {
+public struct BackupSchedule: Hashable, JSONRecord {
   public private(set) var record: BackupRecord
   /// The store revision of the settings that the last attempt used.
   private var settingsRevision: Int64 = 0
@@ -16,8 +15,8 @@ public struct BackupSchedule: Hashable, Sendable {
   private var mountPoint: String?
   /// Whether a backup is due before the end of the interval.
   private var isOutdated = false
-  public var localRetention = BackupRetention(.none)
-  public var s3Retention = BackupRetention(.none)
+  public var localRetention = BackupRetention()
+  public var s3Retention = BackupRetention()
 
   public enum Action: Hashable, Sendable {
     case wait
@@ -146,30 +145,12 @@ public struct BackupSchedule: Hashable, Sendable {
     return elapsed > .zero - clockTolerance && elapsed < duration
   }
 
-  public init?(_ json: JSONValue?) {
-    guard let record = BackupRecord(json?["record"]) else { return nil }
-    self.record = record
-    localRetention = BackupRetention(json?["localRetention"])
-    s3Retention = BackupRetention(json?["s3Retention"])
-    (keysDigest, isOutdated) = (json?["keysDigest"]?.string, json?["isOutdated"]?.bool == true)
-    settingsRevision = json?["settingsRevision"]?.int64 ?? 0
-    (directory, mountPoint) = (json?["directory"]?.string, json?["mountPoint"]?.string)
-    pendingUpload = json?["pendingUpload"]?.string
-    pendingSince = json?["pendingSince"]?.string.flatMap { WallTime(rfc3339: $0) }
-  }
-
-  public var json: JSONValue {
-    var object = JSONObject()
-    object["record"] = record.json
-    object["settingsRevision"] = .number(JSONNumber(settingsRevision))
-    object["pendingUpload"] = pendingUpload.map(JSONValue.string)
-    object["pendingSince"] = pendingSince.map { .string($0.rfc3339) }
-    object["localRetention"] = localRetention.json
-    object["s3Retention"] = s3Retention.json
-    object["keysDigest"] = keysDigest.map(JSONValue.string)
-    object["isOutdated"] = .bool(isOutdated)
-    object["directory"] = directory.map(JSONValue.string)
-    object["mountPoint"] = mountPoint.map(JSONValue.string)
-    return .object(object)
-  }
+  public static let jsonDefaults = BackupSchedule(BackupRecord.jsonDefaults)
+  public static let jsonMembers: Members = [
+    .required("record", \.record), .optional("settingsRevision", \.settingsRevision),
+    .omittable("pendingUpload", \.pendingUpload), .omittable("pendingSince", \.pendingSince),
+    .optional("localRetention", \.localRetention), .optional("s3Retention", \.s3Retention),
+    .omittable("keysDigest", \.keysDigest), .optional("isOutdated", \.isOutdated),
+    .omittable("directory", \.directory), .omittable("mountPoint", \.mountPoint),
+  ]
 }

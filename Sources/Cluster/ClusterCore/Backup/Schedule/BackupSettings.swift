@@ -81,14 +81,14 @@ public struct BackupSettings: Hashable, Sendable {
   public var json: JSONValue {
     var object = JSONObject()
     object["enabled"] = .bool(isEnabled)
-    object["intervalSeconds"] = .number(JSONNumber(interval.components.seconds))
-    object["retention"] = .number(JSONNumber(Int64(retention)))
-    object["dailyRetention"] = .integer(Int64(dailyRetention))
-    object["weeklyRetention"] = .integer(Int64(weeklyRetention))
-    object["minuteOfDay"] = minuteOfDay.map { .integer(Int64($0)) }
+    object["intervalSeconds"] = interval.components.seconds.json
+    object["retention"] = retention.json
+    object["dailyRetention"] = dailyRetention.json
+    object["weeklyRetention"] = weeklyRetention.json
+    object["minuteOfDay"] = minuteOfDay?.json
     object["prunesS3"] = .bool(prunesS3)
     object["paused"] = .bool(isPaused)
-    object["rehearsalSeconds"] = .integer(rehearsalInterval.components.seconds)
+    object["rehearsalSeconds"] = rehearsalInterval.components.seconds.json
     object["directory"] = directory.map(JSONValue.string)
     object["volumes"] = .bool(includesVolumes)
     object["passphraseHex"] = passphrase.map { .string(Hex.encode($0)) }

@@ -1,17 +1,18 @@
 import Base
-import JSON
 
 /// A summary of the volumes that a backup with `--volumes` could not copy. Its size is bounded.
-public struct OmittedVolumes: Hashable, Sendable {
-  private let count: Int
+public struct OmittedVolumes: Hashable, JSONRecord {
+  private var count = 0
   /// The first claims, as `NAMESPACE/NAME`.
-  private let claims: [String]
+  private var claims: [String] = []
   /// The first error, or nil if Keelson provisioned none of the volumes.
-  public let failure: String?
+  public private(set) var failure: String?
 
   private static let claimsMax = 10
   /// With the value "true", it marks a PersistentVolume that the user backs up separately.
   public static let annotation = "keelson.dev/external-backup"
+
+  private init() {}
 
   /// Fails if there are no claims.
   public init?(claims: [String], failure: String? = nil) {
@@ -20,18 +21,11 @@ public struct OmittedVolumes: Hashable, Sendable {
     (count, self.claims) = (claims.count, Array(claims.prefix(Self.claimsMax)))
   }
 
-  init?(_ json: JSONValue?) {
-    guard let count = json?["count"]?.int64, count > 0 else { return nil }
-    failure = json?["failure"]?.string
-    (self.count, claims) = (Int(count), (json?["claims"]?.array ?? []).compactMap(\.string))
-  }
-
-  var json: JSONValue {
-    [
-      "count": .integer(Int64(count)), "claims": .array(claims.map(JSONValue.string)),
-      "failure": .optional(failure),
-    ]
-  }
+  public static let jsonDefaults = OmittedVolumes()
+  public static let jsonMembers: Members = [
+    .required("count", \.count) { $0 > 0 ? $0 : nil }, .optional("claims", \.claims),
+    .optional("failure", \.failure),
+  ]
 
   /// A phrase such as "the data of 1 PVC (default/db)".
   public var text: String {

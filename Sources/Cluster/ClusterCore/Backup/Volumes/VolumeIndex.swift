@@ -56,21 +56,19 @@ public struct VolumeIndex: Hashable, Sendable {
       volumes.append(volume)
     }
     omittedClaims = (json?["omittedClaims"]?.array ?? []).compactMap(\.string)
-    failures = json?["failures"]?.stringsByName ?? [:]
+    failures = json?["failures"].flatMap([String: String].decode) ?? [:]
   }
 
   public var json: JSONValue {
     let entries = volumes.map { volume -> JSONValue in
       [
-        "name": .string(volume.name), "node": .string(volume.node), "claim": .string(volume.claim),
-        "capacityBytes": .number(JSONNumber(volume.capacityBytes)),
-        "unlimitedReason": volume.unlimitedReason.map(JSONValue.string) ?? .null,
-        "part": .number(JSONNumber(Int64(volume.part))), "released": .bool(volume.isReleased),
+        "name": volume.name.json, "node": volume.node.json, "claim": volume.claim.json,
+        "capacityBytes": volume.capacityBytes.json, "unlimitedReason": volume.unlimitedReason.json,
+        "part": volume.part.json, "released": volume.isReleased.json,
       ]
     }
     return [
-      "volumes": .array(entries), "omittedClaims": .array(omittedClaims.map(JSONValue.string)),
-      "failures": .strings(byName: failures),
+      "volumes": .array(entries), "omittedClaims": omittedClaims.json, "failures": failures.json,
     ]
   }
 }

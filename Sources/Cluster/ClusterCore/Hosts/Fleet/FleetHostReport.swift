@@ -1,7 +1,5 @@
-public import JSON
-
 /// The state that a joined host reports to `keelson fleet`.
-public struct FleetHostReport: Hashable, Sendable {
+public struct FleetHostReport: Hashable, JSONRecord {
   public var host: Host
   /// The cluster ID, which is the same on all hosts of a cluster.
   public var cluster: String
@@ -17,21 +15,9 @@ public struct FleetHostReport: Hashable, Sendable {
     self.cluster = cluster
   }
 
-  public init?(_ json: JSONValue?) {
-    guard let host = Host(json?["host"]), let cluster = json?["cluster"]?.string else { return nil }
-    func names(_ field: String) -> [String] { (json?[field]?.array ?? []).compactMap(\.string) }
-    self.init(host: host, cluster: cluster)
-    (stopped, outdated, invalidCertificates) = (
-      names("stopped"), names("outdated"), names("unsound")
-    )
-  }
-
-  public var json: JSONValue {
-    [
-      "host": host.json, "cluster": .string(cluster),
-      "stopped": .array(stopped.map(JSONValue.string)),
-      "outdated": .array(outdated.map(JSONValue.string)),
-      "unsound": .array(invalidCertificates.map(JSONValue.string)),
-    ]
-  }
+  public static let jsonDefaults = FleetHostReport(host: .jsonDefaults, cluster: "")
+  public static let jsonMembers: Members = [
+    .required("host", \.host), .required("cluster", \.cluster), .optional("stopped", \.stopped),
+    .optional("outdated", \.outdated), .optional("unsound", \.invalidCertificates),
+  ]
 }

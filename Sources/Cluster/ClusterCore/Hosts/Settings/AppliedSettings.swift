@@ -1,8 +1,7 @@
 import Base
-public import JSON
 
 /// A host's record of the cluster settings that it has applied.
-public struct AppliedSettings: Hashable, Sendable {
+public struct AppliedSettings: Hashable, JSONRecord {
   /// The last settings that were applied completely, without the contents of files.
   public private(set) var settings = ClusterSettings()
   /// By key, the values that the host may have received from the cluster. There are several while
@@ -40,22 +39,9 @@ public struct AppliedSettings: Hashable, Sendable {
       && settings.compare(with: local, inherited: inherited).changes.isEmpty
   }
 
-  public init?(_ json: JSONValue?) {
-    guard let settings = ClusterSettings(json?["settings"]),
-      let members = json?["inherited"]?.object?.members
-    else { return nil }
-    self.settings = settings
-    for member in members { inherited[member.name] = member.value.array?.compactMap(\.string) }
-    isInProgress = json?["isInProgress"]?.bool == true
-  }
-
-  public var json: JSONValue {
-    let members = inherited.sorted { $0.key < $1.key }.map {
-      JSONObject.Member(name: $0.key, value: .array($0.value.map(JSONValue.string)))
-    }
-    return [
-      "settings": settings.json, "inherited": .object(JSONObject(members)),
-      "isInProgress": .bool(isInProgress),
-    ]
-  }
+  public static let jsonDefaults = AppliedSettings()
+  public static let jsonMembers: Members = [
+    .required("settings", \.settings), .required("inherited", \.inherited),
+    .optional("isInProgress", \.isInProgress),
+  ]
 }

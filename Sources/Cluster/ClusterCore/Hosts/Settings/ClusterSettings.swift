@@ -1,11 +1,10 @@
 import Base
-public import JSON
 
 /// The settings that `keelson settings` has changed for all hosts.
 ///
 /// A key names one flag or one file. The value of a file is its digest. An empty value means that
 /// the setting was removed.
-public struct ClusterSettings: Hashable, Sendable {
+public struct ClusterSettings: Hashable, JSONRecord {
   /// A random value that changes with every update. A counter could repeat after a restore.
   public var id = ""
   public private(set) var values: [String: String] = [:]
@@ -49,24 +48,9 @@ public struct ClusterSettings: Hashable, Sendable {
     return result
   }
 
-  public init?(_ json: JSONValue?) {
-    guard let id = json?["id"]?.string, let values = Self.strings(json?["values"]),
-      let originals = Self.strings(json?["originals"]), let files = Self.strings(json?["files"])
-    else { return nil }
-    (self.id, self.values, self.originals, self.files) = (id, values, originals, files)
-  }
-
-  public var json: JSONValue {
-    func object(_ strings: [String: String]) -> JSONValue {
-      .object(JSONObject(strings.sorted(by: <).map { .init(name: $0, value: .string($1)) }))
-    }
-    return [
-      "id": .string(id), "values": object(values), "originals": object(originals),
-      "files": object(files),
-    ]
-  }
-
-  private static func strings(_ json: JSONValue?) -> [String: String]? {
-    json?.object?.members.reduce(into: [:]) { $0[$1.name] = $1.value.string }
-  }
+  public static let jsonDefaults = ClusterSettings()
+  public static let jsonMembers: Members = [
+    .required("id", \.id), .required("values", \.values), .required("originals", \.originals),
+    .required("files", \.files),
+  ]
 }
