@@ -340,7 +340,7 @@ let table = [
     "controlbench", "Bench", .program,
     [
       "Base", "Linux", "JSON", "EventLoop", "EtcdAPI", "StoreClient", "Objects", "ReconcilerKit",
-      "Registry", "Reconcilers", "Benchmark",
+      "Registry", "Reconcilers", "ReconcilerRuntimeCore", "Benchmark",
     ]),
   Row("httpbench", "Bench", .program, ["Base", "Linux", "HTTP", "Benchmark"]),
   Row(

@@ -1,3 +1,4 @@
+import ReconcilerRuntimeCore
 import Base
 import Benchmark
 import EtcdAPI
@@ -53,24 +54,7 @@ struct ObjectWriter: Sendable {
       now: Machine.wallTime(), random: PRNG(seed: Machine.randomWord()))
     let transaction = try registry.transaction(
       for: Step([intent]), in: view, context: &context)
-    var request = TxnRequest()
-    request.compare = transaction.compares.map { expected in
-      switch expected.revision {
-      case .modified(let revision):
-        Compare(target: .mod, key: expected.key, targetUnion: .modRevision(revision))
-      case .created(let revision):
-        Compare(target: .create, key: expected.key, targetUnion: .createRevision(revision))
-      }
-    }
-    request.success = transaction.writes.map { write in
-      switch write {
-      case .put(let key, let value), .putEvent(let key, let value):
-        RequestOp(request: .put(PutRequest(key: key.bytes, value: value)))
-      case .delete(let key):
-        RequestOp(request: .deleteRange(DeleteRangeRequest(key: key.bytes)))
-      }
-    }
-    let response = try await client.txn(request)
+    let response = try await client.txn(transaction.request(eventLease: 0))
     guard response.succeeded else {
       throw BenchError.checkFailed("the store rejected the write \(intent)")
     }

@@ -22,7 +22,5 @@ extension Labels {
 }
 
 extension UInt8 {
-  var isDigit: Bool { (0x30...0x39).contains(self) }
-  var isLetter: Bool { (0x61...0x7A).contains(self | 0x20) }
   var isWordPart: Bool { isDigit || isLetter || self == UInt8(ascii: "_") }
 }

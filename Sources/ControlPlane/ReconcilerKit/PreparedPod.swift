@@ -1,3 +1,4 @@
+import Base
 public import JSON
 import Objects
 
@@ -31,12 +32,7 @@ public struct PreparedPod: Sendable {
   /// valid if one is.
   private static func differInSuffix(_ name: String, _ other: String) -> Bool {
     name.utf8.count > 5 && name.utf8.dropLast(5).elementsEqual(other.utf8.dropLast(5))
-      && [name, other].allSatisfy { $0.utf8.suffix(5).allSatisfy(isSuffixByte) }
-  }
-
-  private static func isSuffixByte(_ byte: UInt8) -> Bool {
-    (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte)
-      || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
+      && [name, other].allSatisfy { $0.utf8.suffix(5).allSatisfy(\.isLowerOrDigit) }
   }
 
   /// Encodes the large parts once for all replicas.

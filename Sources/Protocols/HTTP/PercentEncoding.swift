@@ -1,3 +1,5 @@
+import Base
+
 /// Percent-encoding of text for URLs (RFC 3986 §2.1).
 public enum PercentEncoding {
   /// Encodes all characters except the unreserved ones (§2.3).
@@ -24,8 +26,8 @@ public enum PercentEncoding {
     while position < bytes.endIndex {
       switch bytes[position] {
       case UInt8(ascii: "%"):
-        guard position + 2 < bytes.endIndex, let high = hexDigit(bytes[position + 1]),
-          let low = hexDigit(bytes[position + 2])
+        guard position + 2 < bytes.endIndex, let high = bytes[position + 1].hexDigitValue,
+          let low = bytes[position + 2].hexDigitValue
         else { return nil }
         decoded.append(high << 4 | low)
         position += 3

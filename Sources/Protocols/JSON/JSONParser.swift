@@ -288,18 +288,14 @@ struct JSONParser {
       if !consume(UInt8(ascii: "+")) { _ = consume(UInt8(ascii: "-")) }
       try consumeDigits(of: start)
     }
-    if offset < text.count, isDigit(text[offset]) { throw failure(.invalidNumber, at: start) }
+    if offset < text.count, text[offset].isDigit { throw failure(.invalidNumber, at: start) }
     return .number(JSONNumber(checked: String(decoding: text[start..<offset], as: UTF8.self)))
   }
 
   private mutating func consumeDigits(of start: Int) throws(JSONError) {
     let first = offset
-    while offset < text.count, isDigit(text[offset]) { offset += 1 }
+    while offset < text.count, text[offset].isDigit { offset += 1 }
     if offset == first { throw failure(.invalidNumber, at: start) }
-  }
-
-  private func isDigit(_ byte: UInt8) -> Bool {
-    byte >= UInt8(ascii: "0") && byte <= UInt8(ascii: "9")
   }
 
   // MARK: - Strings

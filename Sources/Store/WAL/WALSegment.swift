@@ -23,22 +23,17 @@ enum WALSegment {
   }
 
   static func file(_ generation: UInt64, in directory: FilePath) -> FilePath {
-    FilePath("\(directory.text)/\(digits(generation)).wal")
+    FilePath("\(directory.text)/\(Hex.digits(generation)).wal")
   }
 
   static func spare(_ number: UInt64, in directory: FilePath) -> FilePath {
-    FilePath("\(directory.text)/\(digits(number)).spare")
+    FilePath("\(directory.text)/\(Hex.digits(number)).spare")
   }
 
   /// Returns the number in a file name with this suffix, or nil for other names.
   static func number(_ name: String, suffix: String) -> UInt64? {
     guard name.hasSuffix(suffix), name.utf8.count == 16 + suffix.utf8.count else { return nil }
     return UInt64(name.prefix(16), radix: 16)
-  }
-
-  private static func digits(_ number: UInt64) -> String {
-    let text = String(number, radix: 16)
-    return String(repeating: "0", count: 16 - text.utf8.count) + text
   }
 }
 

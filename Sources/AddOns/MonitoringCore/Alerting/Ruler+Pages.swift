@@ -1,3 +1,4 @@
+import Base
 public import JSON
 import PromQL
 

@@ -1,3 +1,5 @@
+import Base
+
 /// Evaluates aggregations such as `sum` and `topk`, one group at a time.
 extension Evaluator {
   func aggregate(_ aggregation: Aggregation, at steps: EvaluationSteps) throws -> [TimeSeries] {

@@ -1,3 +1,5 @@
+import Base
+
 /// Reads Prometheus' durations and times as milliseconds.
 public enum Milliseconds {
   /// The maximum of a Go duration: 292 years.

@@ -1,3 +1,5 @@
+import Base
+
 /// Reads Go's string literals, which queries and the templates of alerts share.
 public enum QuotedString {
   public enum Failure: Error, CustomStringConvertible {

@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// A value within a template.

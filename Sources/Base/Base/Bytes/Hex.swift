@@ -23,20 +23,12 @@ public enum Hex {
     guard digits.count % 2 == 0 else { return nil }
     var bytes: [UInt8] = []
     for pair in 0..<digits.count / 2 {
-      guard let high = digit(digits[2 * pair]), let low = digit(digits[2 * pair + 1]) else {
+      guard let high = digits[2 * pair].hexDigitValue, let low = digits[2 * pair + 1].hexDigitValue
+      else {
         return nil
       }
       bytes.append(high << 4 | low)
     }
     return Bytes(bytes)
-  }
-
-  private static func digit(_ character: UInt8) -> UInt8? {
-    switch character {
-    case UInt8(ascii: "0")...UInt8(ascii: "9"): character - UInt8(ascii: "0")
-    case UInt8(ascii: "a")...UInt8(ascii: "f"): character - UInt8(ascii: "a") + 10
-    case UInt8(ascii: "A")...UInt8(ascii: "F"): character - UInt8(ascii: "A") + 10
-    default: nil
-    }
   }
 }

@@ -58,16 +58,12 @@ public struct IPv6Address: Hashable, Comparable, Sendable, LosslessStringConvert
         groups += [UInt16(word >> 16), UInt16(truncatingIfNeeded: word)]
         continue
       }
-      guard (1...4).contains(part.utf8.count), part.utf8.allSatisfy(isHexDigit),
+      guard (1...4).contains(part.utf8.count), part.utf8.allSatisfy(\.isHexDigit),
         let group = UInt16(part, radix: 16)
       else { return nil }
       groups.append(group)
     }
     return groups
-  }
-
-  private static func isHexDigit(_ byte: UInt8) -> Bool {
-    (48...57).contains(byte) || (65...70).contains(byte) || (97...102).contains(byte)
   }
 
   /// Canonical text (RFC 5952): lower case, the longest run of zero groups as `::`.

@@ -18,16 +18,15 @@ extension Duration {
       rest = rest[consumed.endIndex...]
       return String(decoding: consumed, as: UTF8.self)
     }
-    func isDigit(_ byte: UInt8) -> Bool { (0x30...0x39).contains(byte) }
 
     let isNegative = !skip("+") && skip("-")
     // Only a single zero needs no unit.
     if rest.elementsEqual("0".utf8) { rest.append(UInt8(ascii: "s")) }
     var total: Int128 = 0
     repeat {
-      let integerPart = consume(while: isDigit)
-      let fraction = skip(".") ? consume(while: isDigit).prefix(19) : ""
-      let name = consume { !isDigit($0) && $0 != UInt8(ascii: ".") }
+      let integerPart = consume(while: \.isDigit)
+      let fraction = skip(".") ? consume(while: \.isDigit).prefix(19) : ""
+      let name = consume { !$0.isDigit && $0 != UInt8(ascii: ".") }
       guard !integerPart.isEmpty || !fraction.isEmpty, let unit = Self.nanosecondsByUnit[name],
         let count = UInt64("0" + integerPart), let numerator = UInt64("0\(fraction)")
       else { return nil }

@@ -15,7 +15,7 @@ struct BootstrapToken: Sendable {
   init?(_ token: String) {
     guard token.utf8.count == 23 else { return nil }
     let parts = token.utf8.split(separator: UInt8(ascii: "."))
-    guard parts.map(\.count) == [6, 16], parts.joined().allSatisfy(Self.isLetterOrDigit) else {
+    guard parts.map(\.count) == [6, 16], parts.joined().allSatisfy(\.isLowerOrDigit) else {
       return nil
     }
     id = String(decoding: parts[0], as: UTF8.self)
@@ -52,15 +52,10 @@ struct BootstrapToken: Sendable {
   /// Restricts extra groups, so that a user who can write such Secrets cannot grant arbitrary
   /// groups.
   private static func isExtraGroup(_ name: String) -> Bool {
-    guard name.hasPrefix(group + ":"), let last = name.utf8.last, isLetterOrDigit(last) else {
+    guard name.hasPrefix(group + ":"), let last = name.utf8.last, last.isLowerOrDigit else {
       return false
     }
     let rest = name.utf8.dropFirst(group.utf8.count + 1)
-    return rest.count <= 256 && rest.allSatisfy { isLetterOrDigit($0) || ":-".utf8.contains($0) }
-  }
-
-  private static func isLetterOrDigit(_ byte: UInt8) -> Bool {
-    (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte)
-      || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
+    return rest.count <= 256 && rest.allSatisfy { $0.isLowerOrDigit || ":-".utf8.contains($0) }
   }
 }

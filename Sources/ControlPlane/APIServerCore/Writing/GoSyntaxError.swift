@@ -100,7 +100,7 @@ struct GoSyntaxError {
         if escape == UInt8(ascii: "u") {
           for _ in 0..<4 {
             let digit = try readByte()
-            guard Self.isHex(digit) else {
+            guard digit.isHexDigit else {
               throw invalid(digit, "in \\u hexadecimal character escape")
             }
           }
@@ -127,7 +127,7 @@ struct GoSyntaxError {
     var digit = first
     if digit == UInt8(ascii: "-") {
       digit = try readByte()
-      guard Self.isDigit(digit) else { throw invalid(digit, "in numeric literal") }
+      guard digit.isDigit else { throw invalid(digit, "in numeric literal") }
     }
     if digit != UInt8(ascii: "0") { skipDigits() }
     if accept(oneOf: ".") { try digits("after decimal point in numeric literal") }
@@ -139,7 +139,7 @@ struct GoSyntaxError {
 
   private mutating func digits(_ context: String) throws(Failure) {
     let byte = try readByte()
-    guard Self.isDigit(byte) else { throw invalid(byte, context) }
+    guard byte.isDigit else { throw invalid(byte, context) }
     skipDigits()
   }
 
@@ -167,15 +167,7 @@ struct GoSyntaxError {
   }
 
   private mutating func skipDigits() {
-    while offset < text.count, Self.isDigit(text[offset]) { offset += 1 }
-  }
-
-  private static func isDigit(_ byte: UInt8) -> Bool {
-    (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
-  }
-
-  private static func isHex(_ byte: UInt8) -> Bool {
-    isDigit(byte) || (UInt8(ascii: "a")...UInt8(ascii: "f")).contains(byte | 0x20)
+    while offset < text.count, text[offset].isDigit { offset += 1 }
   }
 
   /// Returns an error that quotes the byte as Go does.

@@ -215,11 +215,8 @@ public struct CNIRequest: Sendable {
   /// Whether `text` has the syntax of network names and container IDs, which is safe in paths and
   /// in nftables rules.
   static func isName(_ text: String, bytesMax: Int) -> Bool {
-    func isAlphanumeric(_ byte: UInt8) -> Bool {
-      (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
-    }
-    return text.utf8.first.map(isAlphanumeric) == true && text.utf8.count <= bytesMax
-      && text.utf8.allSatisfy { isAlphanumeric($0) || "_.-".utf8.contains($0) }
+    text.utf8.first.map(\.isLetterOrDigit) == true && text.utf8.count <= bytesMax
+      && text.utf8.allSatisfy { $0.isLetterOrDigit || "_.-".utf8.contains($0) }
   }
 
   static func isInterfaceName(_ text: String) -> Bool { isName(text, bytesMax: 15) }

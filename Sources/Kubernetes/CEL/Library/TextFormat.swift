@@ -48,14 +48,10 @@ struct TextFormat {
 
     /// Formats a double. Kubernetes writes the exponent as a superscript: 1.5×10⁰³.
     private func text(of number: Double) -> String {
-      if let word = DecimalDigits.nonFiniteText(for: number) { return word }
-      let (sign, digits) = (number.sign == .minus ? "-" : "", DecimalDigits(exactly: number))
-      guard verb == "e" else { return sign + digits.text(precision: precision) }
-      let (mantissa, exponent) = digits.scientific(precision: precision)
-      let superscript = ((abs(exponent) < 10 ? "0" : "") + "\(abs(exponent))").compactMap(
-        \.wholeNumberValue
-      ).map { Array("⁰¹²³⁴⁵⁶⁷⁸⁹")[$0] }
-      return sign + mantissa + "×10" + (exponent < 0 ? "⁻" : "") + String(superscript)
+      guard verb == "e", number.isFinite else { return GoFloat.fixed(number, precision: precision) }
+      let parts = GoFloat.scientific(number, precision: precision).split(byte: "e")
+      let superscript = parts[1].compactMap(\.wholeNumberValue).map { Array("⁰¹²³⁴⁵⁶⁷⁸⁹")[$0] }
+      return parts[0] + "×10" + (parts[1].first == "-" ? "⁻" : "") + String(superscript)
     }
   }
 

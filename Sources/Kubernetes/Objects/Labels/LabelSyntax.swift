@@ -21,8 +21,8 @@ public enum LabelSyntax {
   private static func isName(_ text: String) -> Bool {
     let bytes = Array(text.utf8)
     guard let first = bytes.first, let last = bytes.last else { return false }
-    return bytes.count <= nameBytesMax && isLetterOrDigit(first) && isLetterOrDigit(last)
-      && bytes.allSatisfy { isLetterOrDigit($0) || $0 == 0x2D || $0 == 0x2E || $0 == 0x5F }
+    return bytes.count <= nameBytesMax && first.isLetterOrDigit && last.isLetterOrDigit
+      && bytes.allSatisfy { $0.isLetterOrDigit || $0 == 0x2D || $0 == 0x2E || $0 == 0x5F }
   }
 
   /// RFC 1123 section 2.1, in lower case.
@@ -31,17 +31,8 @@ public enum LabelSyntax {
       && text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
         .allSatisfy { label in
           guard let first = label.first, let last = label.last else { return false }
-          return isLowerOrDigit(first) && isLowerOrDigit(last)
-            && label.allSatisfy { isLowerOrDigit($0) || $0 == UInt8(ascii: "-") }
+          return first.isLowerOrDigit && last.isLowerOrDigit
+            && label.allSatisfy { $0.isLowerOrDigit || $0 == UInt8(ascii: "-") }
         }
-  }
-
-  private static func isLowerOrDigit(_ byte: UInt8) -> Bool {
-    (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte)
-      || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
-  }
-
-  private static func isLetterOrDigit(_ byte: UInt8) -> Bool {
-    isLowerOrDigit(byte) || (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains(byte)
   }
 }

@@ -85,7 +85,7 @@ public enum NameSyntax {
     let bytes = text.utf8
     var errors: [String] = []
     if bytes.count > 15 { errors.append(tooLong(15)) }
-    if !bytes.allSatisfy({ isLowerOrDigit($0) || $0 == dash }) || bytes.isEmpty {
+    if !bytes.allSatisfy({ $0.isLowerOrDigit || $0 == dash }) || bytes.isEmpty {
       errors.append("must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)")
     }
     if !bytes.contains(where: { (UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0) }) {
@@ -121,7 +121,7 @@ public enum NameSyntax {
     var errors: [String] = []
     if text.utf8.count > 253 { errors.append(tooLong(253)) }
     let isValid =
-      !text.isEmpty && text.utf8.allSatisfy { isLetterOrDigit($0) || isInnerPunctuation($0) }
+      !text.isEmpty && text.utf8.allSatisfy { $0.isLetterOrDigit || isInnerPunctuation($0) }
     if !isValid { errors.append(configKey) }
     switch text {
     case ".", "..": errors.append("must not be '\(text)'")
@@ -147,26 +147,17 @@ public enum NameSyntax {
 
   public static func isDNSLabel(_ bytes: Substring.UTF8View) -> Bool {
     guard let first = bytes.first, let last = bytes.last else { return false }
-    return isLowerOrDigit(first) && isLowerOrDigit(last)
-      && bytes.allSatisfy { isLowerOrDigit($0) || $0 == dash }
+    return first.isLowerOrDigit && last.isLowerOrDigit
+      && bytes.allSatisfy { $0.isLowerOrDigit || $0 == dash }
   }
 
   private static func isName(_ bytes: Substring.UTF8View) -> Bool {
     guard let first = bytes.first, let last = bytes.last else { return false }
-    return isLetterOrDigit(first) && isLetterOrDigit(last)
-      && bytes.allSatisfy { isLetterOrDigit($0) || isInnerPunctuation($0) }
+    return first.isLetterOrDigit && last.isLetterOrDigit
+      && bytes.allSatisfy { $0.isLetterOrDigit || isInnerPunctuation($0) }
   }
 
   private static func isInnerPunctuation(_ byte: UInt8) -> Bool {
     byte == dash || byte == UInt8(ascii: "_") || byte == UInt8(ascii: ".")
-  }
-
-  public static func isLowerOrDigit(_ byte: UInt8) -> Bool {
-    (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte)
-      || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
-  }
-
-  private static func isLetterOrDigit(_ byte: UInt8) -> Bool {
-    isLowerOrDigit(byte) || (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains(byte)
   }
 }

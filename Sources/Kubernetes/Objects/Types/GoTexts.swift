@@ -77,12 +77,8 @@ struct GoTime {
   }
 
   private static func number(_ bytes: ArraySlice<UInt8>, digits: Int) -> Int? {
-    guard bytes.count == digits, bytes.allSatisfy(isDigit) else { return nil }
+    guard bytes.count == digits, bytes.allSatisfy(\.isDigit) else { return nil }
     return bytes.reduce(0) { $0 * 10 + Int($1 - UInt8(ascii: "0")) }
-  }
-
-  private static func isDigit(_ byte: UInt8) -> Bool {
-    byte >= UInt8(ascii: "0") && byte <= UInt8(ascii: "9")
   }
 
   /// Returns the text after the fraction, or nil if the required digits are missing. If `digits` is
@@ -92,7 +88,7 @@ struct GoTime {
       return digits == 0 ? rest : nil
     }
     let afterPoint = rest.dropFirst()
-    let count = afterPoint.prefix(while: isDigit).count
+    let count = afterPoint.prefix(while: \.isDigit).count
     guard digits == 0 ? count > 0 : count == digits else { return digits == 0 ? rest : nil }
     return afterPoint.dropFirst(count)
   }

@@ -85,7 +85,7 @@ enum PercentCoding {
     var offset = 0
     while offset < bytes.count {
       if bytes[offset] == UInt8(ascii: "%"), offset + 2 < bytes.count,
-        let high = hexDigit(bytes[offset + 1]), let low = hexDigit(bytes[offset + 2])
+        let high = bytes[offset + 1].hexDigitValue, let low = bytes[offset + 2].hexDigitValue
       {
         plain.write(high << 4 | low)
         offset += 3

@@ -164,7 +164,7 @@ public struct HTTP1Parser: Sendable {
   private func chunkSize(_ text: Bytes) throws(HTTP1Error) -> UInt64 {
     var size: UInt64 = 0
     var digits = 0
-    while digits < text.count, let digit = hexDigit(text[digits]) {
+    while digits < text.count, let digit = text[digits].hexDigitValue {
       guard digits < 15 else { throw .badChunk }
       size = size << 4 | UInt64(digit)
       digits += 1

@@ -97,12 +97,8 @@ enum YAMLTag: String {
   }
 
   private static func isNumberStart(_ byte: UInt8) -> Bool {
-    isDigit(byte) || byte == UInt8(ascii: "+") || byte == UInt8(ascii: "-")
+    byte.isDigit || byte == UInt8(ascii: "+") || byte == UInt8(ascii: "-")
       || byte == UInt8(ascii: ".")
-  }
-
-  private static func isDigit(_ byte: UInt8) -> Bool {
-    (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
   }
 
   // MARK: - Numbers
@@ -164,7 +160,7 @@ enum YAMLTag: String {
   }
 
   private static func consumeDigits(_ rest: inout Substring) -> Substring {
-    let digits = rest.prefix { $0.utf8.count == 1 && $0.utf8.first.map(isDigit) == true }
+    let digits = rest.prefix { $0.utf8.count == 1 && $0.utf8.first.map(\.isDigit) == true }
     rest = rest.dropFirst(digits.count)
     return digits
   }

@@ -1,3 +1,4 @@
+import ReconcilerRuntimeCore
 import Base
 import EtcdAPI
 import Objects
@@ -112,7 +113,7 @@ final class SimulatedUser {
       if isAction { finish(in: cluster) }
       return
     }
-    let txn = TxnRequest(transaction)
+    let txn = transaction.request(eventLease: 0)
     let id = StoreCallID(nextCall)
     nextCall += 1
     pending = (id, cluster.txnTracker.add(txn, by: .user, leases: []), isAction)
@@ -134,29 +135,6 @@ final class SimulatedUser {
       if call.isAction, remaining.first?.isOptional == true { finish(in: cluster) }
     case .rejected, .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
       return
-    }
-  }
-}
-
-extension TxnRequest {
-  /// Builds a Txn without a leadership fence, since the user takes no part in elections.
-  init(_ transaction: ObjectTransaction) {
-    self.init()
-    compare = transaction.compares.map { expectation in
-      switch expectation.revision {
-      case .modified(let revision):
-        Compare(target: .mod, key: expectation.key, targetUnion: .modRevision(revision))
-      case .created(let revision):
-        Compare(target: .create, key: expectation.key, targetUnion: .createRevision(revision))
-      }
-    }
-    success = transaction.writes.map { write in
-      switch write {
-      case .put(let key, let value), .putEvent(let key, let value):
-        RequestOp(request: .put(PutRequest(key: key.bytes, value: value)))
-      case .delete(let key):
-        RequestOp(request: .deleteRange(DeleteRangeRequest(key: key.bytes)))
-      }
     }
   }
 }

@@ -11,8 +11,6 @@ extension UInt8 {
     self == UInt8(ascii: " ") || self == UInt8(ascii: "\t") || self == UInt8(ascii: "\r")
   }
 
-  var isDigit: Bool { self &- UInt8(ascii: "0") < 10 }
-  var isLetter: Bool { (self | 0x20) &- UInt8(ascii: "a") < 26 }
   var isOfLabelName: Bool { isLetter || isDigit || self == UInt8(ascii: "_") }
   var isOfMetricName: Bool { isOfLabelName || self == UInt8(ascii: ":") }
 }

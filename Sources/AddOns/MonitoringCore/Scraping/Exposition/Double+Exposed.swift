@@ -1,3 +1,5 @@
+import Base
+
 extension Double {
   /// Reads a sample's value: a decimal number with or without an exponent, `NaN`, or `±Inf`.
   init?(exposed text: ArraySlice<UInt8>) {

@@ -1,3 +1,4 @@
+import Base
 import PromQL
 
 /// Reads the labels of a series from a text such as `requests_total{code="200"}`.

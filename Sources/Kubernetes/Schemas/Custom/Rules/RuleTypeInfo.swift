@@ -1,3 +1,4 @@
+import Base
 import CEL
 import JSON
 
@@ -123,14 +124,11 @@ enum RuleNames {
   /// Returns the identifiers for a property: two for a reserved word, and none for a name with
   /// unsupported characters.
   static func identifiers(of name: String) -> [String] {
-    func isAlphanumeric(_ byte: UInt8) -> Bool {
-      (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
-    }
     guard let first = name.utf8.first, !(0x30...0x39).contains(first) else { return [] }
-    if name.utf8.allSatisfy(isAlphanumeric) {
+    if name.utf8.allSatisfy(\.isLetterOrDigit) {
       return reserved.contains(name) ? ["__\(name)__", name] : [name]
     }
-    guard name.utf8.allSatisfy({ isAlphanumeric($0) || "_.-/".utf8.contains($0) }) else {
+    guard name.utf8.allSatisfy({ $0.isLetterOrDigit || "_.-/".utf8.contains($0) }) else {
       return []
     }
     return [

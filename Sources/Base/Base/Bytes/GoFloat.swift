@@ -1,4 +1,4 @@
-/// Writes numbers as Go's `strconv.FormatFloat` does, which Prometheus' clients expect.
+/// Writes numbers as Go's `strconv.FormatFloat` does.
 ///
 /// Without a precision the digits are the fewest that read back as the same number.
 public enum GoFloat {
