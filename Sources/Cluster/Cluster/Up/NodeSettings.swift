@@ -1,6 +1,6 @@
 import Base
-import ClusterCore
-import NodeAgentCore
+public import ClusterCore
+public import NodeAgentCore
 
 /// The settings that all nodes of a cluster share. The defaults match a cluster that was created
 /// before containers were supported.

@@ -1,7 +1,7 @@
-public import Base
+import Base
 import Cryptography
 public import EventLoop
-public import HTTP
+import HTTP
 import JSON
 import KubeClientCore
 public import Linux
