@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 import CommandKit
 import Cryptography
 import JSON
@@ -36,19 +37,17 @@ struct SharedCAs: Hashable, Sendable {
   }
 
   init?(_ json: JSONValue?) {
-    guard let generation = json?["generation"]?.int64, let trusted = json?["trusted"]?.object,
+    guard let generation = json?["generation"]?.int64,
+      let trusted = json?["trusted"].flatMap([String: String].decode),
       let sealedKeys = json?["sealedKeys"]?.string.flatMap(Base64.decode)
     else { return nil }
-    self.generation = generation
-    self.trusted = trusted.members.reduce(into: [:]) { $0[$1.name] = $1.value.string }
-    self.sealedKeys = sealedKeys
+    (self.generation, self.trusted, self.sealedKeys) = (generation, trusted, sealedKeys)
   }
 
   var json: JSONValue {
-    let members = trusted.sorted(by: <).map { JSONObject.Member(name: $0, value: .string($1)) }
-    return [
-      "generation": .number(JSONNumber(generation)), "trusted": .object(JSONObject(members)),
-      "sealedKeys": .string(Base64.encode(sealedKeys)),
+    [
+      "generation": generation.json, "trusted": trusted.json,
+      "sealedKeys": Base64.encode(sealedKeys).json,
     ]
   }
 

@@ -86,18 +86,6 @@ public struct ClusterPlan: Hashable, Sendable {
     ]
   }
 
-  enum Failure: Error, Hashable, CustomStringConvertible {
-    case notJSON(String)
-    case invalid(field: String)
-
-    var description: String {
-      switch self {
-      case .notJSON(let reason): "invalid JSON: \(reason)"
-      case .invalid(let field): "the field \"\(field)\" is missing or invalid"
-      }
-    }
-  }
-
   static let nodesMax = 100
 
   /// Returns the preferred ports of member `index`: 12379/12380, 22379/22380, ...
@@ -194,13 +182,8 @@ public struct ClusterPlan: Hashable, Sendable {
     self.nodes = nodes
   }
 
-  init(decoding bytes: Bytes) throws(Failure) {
-    let value: JSONValue
-    do {
-      value = try JSONValue(parsing: bytes)
-    } catch {
-      throw .notJSON("\(error)")
-    }
+  init(decoding bytes: Bytes) throws(ClusterFileError) {
+    let value = try JSONValue(clusterFile: bytes)
     guard Self.formats.contains(value["format"]?.string ?? "") else {
       throw .invalid(field: "format")
     }
@@ -219,7 +202,7 @@ public struct ClusterPlan: Hashable, Sendable {
   }
 
   /// Creates a plan without processes from the format of `settings`.
-  init(settings value: JSONValue) throws(Failure) {
+  init(settings value: JSONValue) throws(ClusterFileError) {
     guard let token = value["token"]?.string else { throw .invalid(field: "token") }
     self.init(token: token, members: [], nodes: [])
     nodeSettings = try Self.field("nodeSettings", in: value, NodeSettings.decode) ?? nodeSettings
@@ -236,7 +219,7 @@ public struct ClusterPlan: Hashable, Sendable {
   /// Returns nil for a field that an earlier version did not write.
   private static func field<Value>(
     _ name: String, in value: JSONValue, _ decode: (JSONValue) -> Value?
-  ) throws(Failure) -> Value? {
+  ) throws(ClusterFileError) -> Value? {
     guard let stored = value[name] else { return nil }
     guard let decoded = decode(stored) else { throw .invalid(field: name) }
     return decoded
@@ -244,7 +227,7 @@ public struct ClusterPlan: Hashable, Sendable {
 
   private static func list<Value>(
     _ name: String, in value: JSONValue, _ decode: (JSONValue) -> Value?
-  ) throws(Failure) -> [Value] {
+  ) throws(ClusterFileError) -> [Value] {
     let stored = value[name]?.array ?? []
     let decoded = stored.compactMap(decode)
     guard decoded.count == stored.count else { throw .invalid(field: name) }
@@ -261,7 +244,7 @@ public struct ClusterPlan: Hashable, Sendable {
       throw CommandError("cannot read \(directory.clusterFile): \(error)")
     }
     var plan: ClusterPlan
-    do throws(Failure) {
+    do throws(ClusterFileError) {
       plan = try ClusterPlan(decoding: bytes)
     } catch {
       throw CommandError(

@@ -50,7 +50,7 @@ final class ClusterSupervisor {
   enum Failure: Error {
     case locked
     case system(String, Errno)
-    case table(ProcessTable.Failure)
+    case table(ClusterFileError)
 
     var message: String {
       switch self {
@@ -247,7 +247,7 @@ final class ClusterSupervisor {
       throw .system(directory.processesFile, error)
     }
     let table: ProcessTable
-    do throws(ProcessTable.Failure) {
+    do throws(ClusterFileError) {
       table = try ProcessTable(decoding: bytes)
     } catch {
       throw .table(error)

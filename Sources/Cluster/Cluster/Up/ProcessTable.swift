@@ -19,18 +19,6 @@ struct ProcessTable: Hashable, Sendable {
     }
   }
 
-  enum Failure: Error, Hashable, CustomStringConvertible {
-    case notJSON(String)
-    case invalid(field: String)
-
-    var description: String {
-      switch self {
-      case .notJSON(let reason): "invalid JSON: \(reason)"
-      case .invalid(let field): "the field \"\(field)\" is missing or invalid"
-      }
-    }
-  }
-
   var rows: [Row]
   /// The program that the supervisor executes on SIGHUP. Nil in tables of earlier versions.
   var program: String?
@@ -58,13 +46,8 @@ struct ProcessTable: Hashable, Sendable {
     return Bytes(value.text(.indented) + "\n")
   }
 
-  init(decoding bytes: Bytes) throws(Failure) {
-    let value: JSONValue
-    do {
-      value = try JSONValue(parsing: bytes)
-    } catch {
-      throw .notJSON("\(error)")
-    }
+  init(decoding bytes: Bytes) throws(ClusterFileError) {
+    let value = try JSONValue(clusterFile: bytes)
     guard value["format"]?.string == Self.format else { throw .invalid(field: "format") }
     rows = []
     program = value["program"]?.string

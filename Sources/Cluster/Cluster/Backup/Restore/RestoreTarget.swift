@@ -65,7 +65,7 @@ struct RestoreTarget {
 
   static func plan(in archive: BackupArchive) throws -> ClusterPlan {
     let plan: ClusterPlan
-    do throws(ClusterPlan.Failure) {
+    do throws(ClusterFileError) {
       plan = try ClusterPlan(decoding: archive.clusterFiles["cluster.json"] ?? Bytes())
     } catch {
       throw CommandError(

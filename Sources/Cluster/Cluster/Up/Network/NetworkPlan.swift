@@ -65,20 +65,12 @@ struct NetworkPlan: Hashable, Sendable {
 
   var json: JSONValue {
     [
-      "isOn": .bool(isOn),
-      "hostNodes": hostNodeCount.map { .number(JSONNumber(Int64($0))) } ?? .null,
-      "ipv6": ipv6?.json ?? .null,
-      "nodeCIDR": .string("\(nodeRange)"), "overlay": .string(overlay.rawValue),
-      "proxyMode": .string(proxyModeName), "ipvsScheduler": .string(scheduler.rawValue),
-      "policy": .bool(enforcesPolicies), "firewallRules": .bool(addsFirewallRules),
-      "bgp": bgpJSON, "stubDomains": .array(stubDomains.map(JSONValue.string)),
-    ]
-  }
-
-  private var bgpJSON: JSONValue {
-    [
-      "as": .number(JSONNumber(Int64(bgp.asNumber))),
-      "peers": .array(bgp.peers.map { .string($0.description) }),
+      "isOn": isOn.json, "hostNodes": hostNodeCount.json, "ipv6": ipv6.json,
+      "nodeCIDR": nodeRange.json, "overlay": overlay.rawValue.json, "proxyMode": proxyModeName.json,
+      "ipvsScheduler": scheduler.rawValue.json, "policy": enforcesPolicies.json,
+      "firewallRules": addsFirewallRules.json,
+      "bgp": ["as": Int64(bgp.asNumber).json, "peers": bgp.peers.map(\.description).json],
+      "stubDomains": stubDomains.json,
     ]
   }
 }
