@@ -43,7 +43,7 @@ public struct ClusterPlan: Hashable, Sendable {
     var apiServers: [ClusterAPIServer] = []
   }
 
-  struct Member: Hashable, Sendable {
+  struct Member: Hashable, JSONRecord {
     var name: String
     var clientPort: UInt16
     var peerPort: UInt16
@@ -79,45 +79,13 @@ public struct ClusterPlan: Hashable, Sendable {
       !host.isLoopback && ServiceRanges().nodePorts.contains(Int64(number)) ? number - 3000 : number
     }
 
-    init(name: String, clientPort: UInt16, peerPort: UInt16) {
-      self.name = name
-      self.clientPort = clientPort
-      self.peerPort = peerPort
-    }
-
-    init?(_ json: JSONValue) {
-      func port(_ name: String) -> UInt16? { json[name]?.int64.flatMap { UInt16(exactly: $0) } }
-      guard let name = json["name"]?.string, let client = port("clientPort"),
-        let peer = port("peerPort")
-      else { return nil }
-      self.init(name: name, clientPort: client, peerPort: peer)
-      nodePort = port("nodePort")
-    }
-
-    var json: JSONValue {
-      var object = JSONObject([.init(name: "name", value: .string(name))])
-      for (name, port) in [
-        ("clientPort", clientPort), ("peerPort", peerPort), ("nodePort", nodePort),
-      ] {
-        object[name] = port.map { .number(JSONNumber(Int64($0))) }
-      }
-      return .object(object)
-    }
+    static let jsonDefaults = Member(name: "", clientPort: 0, peerPort: 0)
+    static let jsonMembers: Members = [
+      .required("name", \.name), .required("clientPort", \.clientPort),
+      .required("peerPort", \.peerPort), .omittable("nodePort", \.nodePort),
+    ]
   }
 
-  enum Failure: Error, Hashable, CustomStringConvertible {
-    case notJSON(String)
-    case invalid(field: String)
-
-    var description: String {
-      switch self {
-      case .notJSON(let reason): "invalid JSON: \(reason)"
-      case .invalid(let field): "the field \"\(field)\" is missing or invalid"
-      }
-    }
-  }
-
-  static let membersMax = 5
   static let nodesMax = 100
 
   /// Returns the preferred ports of member `index`: 12379/12380, 22379/22380, ...
@@ -204,8 +172,7 @@ public struct ClusterPlan: Hashable, Sendable {
       "certificateTerms": certificateValidity.json, "hasOneAuthority": .bool(hasSingleCA),
       "hasStaticPods": .bool(hasStaticPods), "apiServerFlags": .strings(apiServerFlags),
       "storeQuotaBytes": .number(storeQuotaBytes),
-      "controllerFlags": .object(
-        JSONObject(controllerFlags.sorted(by: <).map { .init(name: $0, value: .string($1)) })),
+      "controllerFlags": controllerFlags.json,
     ]
   }
 
@@ -215,20 +182,15 @@ public struct ClusterPlan: Hashable, Sendable {
     self.nodes = nodes
   }
 
-  init(decoding bytes: Bytes) throws(Failure) {
-    let value: JSONValue
-    do {
-      value = try JSONValue(parsing: bytes)
-    } catch {
-      throw .notJSON("\(error)")
-    }
+  init(decoding bytes: Bytes) throws(ClusterFileError) {
+    let value = try JSONValue(clusterFile: bytes)
     guard Self.formats.contains(value["format"]?.string ?? "") else {
       throw .invalid(field: "format")
     }
     try self.init(settings: value)
-    members = try Self.list("members", in: value, Member.init)
-    components = try Self.list("components", in: value, ClusterComponent.init)
-    apiServers = try Self.list("apiServers", in: value, ClusterAPIServer.init)
+    members = try Self.list("members", in: value, Member.decode)
+    components = try Self.list("components", in: value, ClusterComponent.decode)
+    apiServers = try Self.list("apiServers", in: value, ClusterAPIServer.decode)
     nodes = try Self.list("nodes", in: value) { $0.string }
     membership = try Self.field("membership", in: value, HostMembership.init)
     sharesDirectory = value["sharesFolder"]?.bool == true
@@ -240,10 +202,10 @@ public struct ClusterPlan: Hashable, Sendable {
   }
 
   /// Creates a plan without processes from the format of `settings`.
-  init(settings value: JSONValue) throws(Failure) {
+  init(settings value: JSONValue) throws(ClusterFileError) {
     guard let token = value["token"]?.string else { throw .invalid(field: "token") }
     self.init(token: token, members: [], nodes: [])
-    nodeSettings = try Self.field("nodeSettings", in: value, NodeSettings.init) ?? nodeSettings
+    nodeSettings = try Self.field("nodeSettings", in: value, NodeSettings.decode) ?? nodeSettings
     network = try Self.field("network", in: value, NetworkPlan.init) ?? network
     certificateValidity =
       try Self.field("certificateTerms", in: value, CertificateValidity.init) ?? certificateValidity
@@ -251,15 +213,13 @@ public struct ClusterPlan: Hashable, Sendable {
     hasStaticPods = value["hasStaticPods"]?.bool == true
     apiServerFlags = try Self.list("apiServerFlags", in: value) { $0.string }
     storeQuotaBytes = value["storeQuotaBytes"]?.int64 ?? 0
-    for flag in value["controllerFlags"]?.object?.members ?? [] {
-      controllerFlags[flag.name] = flag.value.string
-    }
+    controllerFlags = value["controllerFlags"].flatMap([String: String].decode) ?? [:]
   }
 
   /// Returns nil for a field that an earlier version did not write.
   private static func field<Value>(
     _ name: String, in value: JSONValue, _ decode: (JSONValue) -> Value?
-  ) throws(Failure) -> Value? {
+  ) throws(ClusterFileError) -> Value? {
     guard let stored = value[name] else { return nil }
     guard let decoded = decode(stored) else { throw .invalid(field: name) }
     return decoded
@@ -267,7 +227,7 @@ public struct ClusterPlan: Hashable, Sendable {
 
   private static func list<Value>(
     _ name: String, in value: JSONValue, _ decode: (JSONValue) -> Value?
-  ) throws(Failure) -> [Value] {
+  ) throws(ClusterFileError) -> [Value] {
     let stored = value[name]?.array ?? []
     let decoded = stored.compactMap(decode)
     guard decoded.count == stored.count else { throw .invalid(field: name) }
@@ -284,7 +244,7 @@ public struct ClusterPlan: Hashable, Sendable {
       throw CommandError("cannot read \(directory.clusterFile): \(error)")
     }
     var plan: ClusterPlan
-    do throws(Failure) {
+    do throws(ClusterFileError) {
       plan = try ClusterPlan(decoding: bytes)
     } catch {
       throw CommandError(
