@@ -1,5 +1,6 @@
 public import Base
 public import JSON
+import Objects
 
 /// Identifies the PrometheusRule or AlertmanagerConfig that defines a rule or a route.
 public struct Origin: Equatable, Sendable, CustomStringConvertible {
@@ -7,13 +8,12 @@ public struct Origin: Equatable, Sendable, CustomStringConvertible {
   let name: String
   fileprivate let reference: JSONValue
 
-  init(_ object: JSONValue) {
-    let metadata = object["metadata"]
-    namespace = metadata?["namespace"]?.string ?? ""
-    name = metadata?["name"]?.string ?? ""
+  init(_ json: JSONValue) {
+    let object = AnyKind.Object(value: json)
+    (namespace, name) = (object.metadata.namespace, object.metadata.name)
     reference = [
-      "apiVersion": object["apiVersion"] ?? "", "kind": object["kind"] ?? "",
-      "namespace": .string(namespace), "name": .string(name), "uid": metadata?["uid"] ?? "",
+      "apiVersion": .string(object.apiVersion), "kind": .string(object.kind),
+      "namespace": .string(namespace), "name": .string(name), "uid": .string(object.metadata.uid),
     ]
   }
 

@@ -1,5 +1,5 @@
 import Base
-import JSON
+import Objects
 import PromQL
 
 /// A pod or a Service with the annotation `prometheus.io/scrape: "true"`.
@@ -22,11 +22,11 @@ struct AnnotatedObject {
   private static let prefix = "prometheus.io/"
 
   static func hasScrapeAnnotation(_ object: ClusterObject) -> Bool {
-    object.json.text("metadata", "annotations", prefix + "scrape").lowercased() == "true"
+    object.metadata.annotations[prefix + "scrape"]?.lowercased() == "true"
   }
 
   private subscript(name: String) -> String {
-    object.json.text("metadata", "annotations", Self.prefix + name)
+    object.metadata.annotations[Self.prefix + name] ?? ""
   }
 
   private var job: String { role == .pod ? "kubernetes-pods" : "kubernetes-service-endpoints" }
@@ -77,7 +77,7 @@ struct AnnotatedObject {
     }
     let named = all.filter {
       !$0.port.isEmpty
-        && ["", $0.servicePortName, $0.containerPort.text("name")].contains(requestedPort)
+        && ["", $0.servicePortName, $0.containerPort.name].contains(requestedPort)
     }
     guard all.isEmpty || !named.isEmpty else {
       throw DiscoveryError(

@@ -1,4 +1,5 @@
 public import JSON
+import Objects
 
 /// The monitor's copy of the cluster: the collections that have been listed, by their API paths.
 public struct ClusterObjects: Sendable {
@@ -32,36 +33,42 @@ public struct ClusterObjects: Sendable {
 
   subscript(collection: Collection) -> [ClusterObject] { objects(at: collection.rawValue) ?? [] }
 
+  /// Returns the objects of a collection as views of their kind.
+  func views<View: ObjectView>(of collection: Collection) -> [View] {
+    views(at: collection.rawValue)
+  }
+
+  func views<View: ObjectView>(at path: String) -> [View] {
+    (collections[path] ?? []).map { View(value: $0) }
+  }
+
   func objects(at path: String) -> [ClusterObject]? { collections[path]?.map(ClusterObject.init) }
 }
 
 /// An object of any kind, with the metadata that selectors use.
 struct ClusterObject {
   let json: JSONValue
+  let metadata: MetaV1.ObjectMeta
   let name: String
   let namespace: String
   let labels: [String: String]
 
   init(_ json: JSONValue) {
     self.json = json
-    name = json.text("metadata", "name")
-    namespace = json.text("metadata", "namespace")
-    labels = json["metadata"]?["labels"]?.texts ?? [:]
+    metadata = AnyKind.Object(value: json).metadata
+    (name, namespace, labels) = (metadata.name, metadata.namespace, metadata.labels.dictionary)
   }
 
   var key: String { "\(namespace)/\(name)" }
-  var annotations: [String: String] { json["metadata"]?["annotations"]?.texts ?? [:] }
+  var annotations: [String: String] { metadata.annotations.dictionary }
+  /// The spec of a custom resource.
   var spec: JSONValue { json["spec"] ?? .null }
-  var status: JSONValue { json["status"] ?? .null }
+}
 
-  /// The owner reference of the object's controller, or null.
-  var controller: JSONValue {
-    json.list("metadata", "ownerReferences").first { $0["controller"]?.bool == true } ?? .null
-  }
-
-  /// Returns `true`, `false` or `unknown`, or nil if the object has no such condition.
-  func condition(_ type: String) -> String? {
-    status.list("conditions").first { $0.text("type") == type }?.text("status").lowercased()
+extension MetaV1.ObjectMeta {
+  /// The owner reference of the object's controller, or an empty one.
+  var controllerOrEmpty: MetaV1.OwnerReference {
+    ownerReferences.first { $0.controller == true } ?? .empty
   }
 }
 
@@ -73,12 +80,6 @@ extension JSONValue {
   }
 
   func list(_ path: String...) -> [JSONValue] { value(at: path).array ?? [] }
-
-  /// An object's members as strings.
-  var texts: [String: String] {
-    Dictionary((object?.members ?? []).map { ($0.name, $0.value.string ?? "") }) { first, _ in first
-    }
-  }
 
   private func value(at path: [String]) -> JSONValue { path.reduce(self) { $0[$1] ?? .null } }
 }

@@ -1,5 +1,6 @@
 public import Base
 public import JSON
+import Objects
 
 /// A problem with an object's scrape configuration.
 public struct DiscoveryProblem: Hashable, Sendable {
@@ -15,7 +16,7 @@ public struct DiscoveryProblem: Hashable, Sendable {
 
     init(_ object: ClusterObject, kind: String) {
       self.kind = kind
-      (namespace, name, uid) = (object.namespace, object.name, object.json.text("metadata", "uid"))
+      (namespace, name, uid) = (object.namespace, object.name, object.metadata.uid)
     }
 
     init(namespace: String) {

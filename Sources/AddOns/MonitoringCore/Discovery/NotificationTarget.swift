@@ -1,6 +1,7 @@
 public import Base
 public import HTTP
 import JSON
+import Objects
 
 /// The address and the credentials of the server that an `Integration` sends to.
 public struct NotificationTarget: Sendable {
@@ -138,13 +139,14 @@ private struct ServiceName {
   func endpoint(for port: UInt16, among objects: ClusterObjects) throws(DiscoveryError)
     -> (host: String, port: UInt16)?
   {
-    guard let spec = objects.objects(at: servicePath)?.first?.spec else { return nil }
-    if let host = spec["externalName"]?.string { return (host, port) }
-    let portName = spec.list("ports").first { $0.text("port") == String(port) }?.text("name")
-    for slice in objects.objects(at: slicesPath) ?? [] {
-      let target = slice.json.list("ports").first { $0.text("name") == portName }
-      let ready = slice.json.list("endpoints").first { $0["conditions"]?["ready"]?.bool != false }
-      if let host = ready?["addresses"]?[0]?.string, let port = UInt16(target?.text("port") ?? "") {
+    guard let service = objects.objects(at: servicePath)?.first else { return nil }
+    let spec = CoreV1.Service(value: service.json).spec
+    if !spec.externalName.isEmpty { return (spec.externalName, port) }
+    let portName = spec.ports.first { $0.port == port }?.name
+    for slice: DiscoveryV1.EndpointSlice in objects.views(at: slicesPath) {
+      let target = slice.ports.first { ($0.name ?? "") == portName }
+      let ready = slice.endpoints.first { $0.conditions.ready != false }
+      if let host = ready?.addresses.first, let port = target?.port.flatMap(UInt16.init(exactly:)) {
         return (host, port)
       }
     }

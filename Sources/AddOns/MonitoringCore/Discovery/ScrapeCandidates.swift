@@ -1,5 +1,5 @@
 import Base
-import JSON
+import Objects
 
 /// One port of one address that an annotation or a monitor may choose to scrape.
 struct ScrapeCandidate {
@@ -7,17 +7,18 @@ struct ScrapeCandidate {
   /// The port, which is empty for a pod that declares none.
   var port = ""
   var pod: ClusterObject?
-  /// The pod's container that has the port, and its entry for that port. Both may be null.
-  var container = JSONValue.null
-  var containerPort = JSONValue.null
+  /// The pod's container that has the port, and its entry for that port. Both may be empty.
+  var container = CoreV1.Container.empty
+  var containerPort = CoreV1.ContainerPort.empty
   var service: ClusterObject?
-  /// The entry of the Service's EndpointSlice, or null.
-  var endpoint = JSONValue.null
+  /// The entry of the Service's EndpointSlice; empty without a Service.
+  var endpoint = DiscoveryV1.Endpoint.empty
   var servicePortName = ""
 
   var namespace: String { (service ?? pod)?.namespace ?? "" }
-  var node: String { pod?.spec.text("nodeName") ?? endpoint.text("nodeName") }
-  var hasTerminated: Bool { ["Succeeded", "Failed"].contains(pod?.status.text("phase")) }
+  var node: String { pod?.asPod.spec.nodeName ?? endpoint.nodeName ?? "" }
+  var podStatus: CoreV1.PodStatus { pod?.asPod.status ?? .empty }
+  var hasTerminated: Bool { ["Succeeded", "Failed"].contains(podStatus.phase) }
 
   /// The address and port, as in the label `__address__`.
   var authority: String {
@@ -32,16 +33,16 @@ struct ScrapeCandidate {
 
   private var podLabels: [(String, String)] {
     guard let pod else { return [] }
+    let (status, controller) = (podStatus, pod.metadata.controllerOrEmpty)
     let own: [(String, String)] = [
-      ("ip", pod.status.text("podIP")), ("host_ip", pod.status.text("hostIP")), ("node_name", node),
-      ("uid", pod.json.text("metadata", "uid")), ("phase", pod.status.text("phase")),
-      ("ready", pod.condition("Ready") ?? "unknown"),
-      ("controller_kind", pod.controller.text("kind")),
-      ("controller_name", pod.controller.text("name")),
-      ("container_name", container.text("name")), ("container_image", container.text("image")),
-      ("container_port_name", containerPort.text("name")),
-      ("container_port_number", containerPort.text("containerPort")),
-      ("container_port_protocol", containerPort.text("protocol")),
+      ("ip", status.podIP), ("host_ip", status.hostIP), ("node_name", node),
+      ("uid", pod.metadata.uid), ("phase", status.phase),
+      ("ready", status.conditions["Ready"]?.status.lowercased() ?? "unknown"),
+      ("controller_kind", controller.kind), ("controller_name", controller.name),
+      ("container_name", container.name), ("container_image", container.image),
+      ("container_port_name", containerPort.name),
+      ("container_port_number", containerPort.numberText),
+      ("container_port_protocol", containerPort.protocol),
     ]
     return (own + Self.metadata(of: pod)).map { ("pod_" + $0, $1) }
   }
@@ -50,10 +51,10 @@ struct ScrapeCandidate {
     guard let service else { return [] }
     let own: [(String, String)] = [
       ("endpoints_name", service.name), ("endpoint_port_name", servicePortName),
-      ("endpoint_node_name", node), ("endpoint_hostname", endpoint.text("hostname")),
-      ("endpoint_ready", "\(endpoint["conditions"]?["ready"]?.bool ?? true)"),
-      ("endpoint_address_target_kind", endpoint.text("targetRef", "kind")),
-      ("endpoint_address_target_name", endpoint.text("targetRef", "name")),
+      ("endpoint_node_name", node), ("endpoint_hostname", endpoint.hostname ?? ""),
+      ("endpoint_ready", "\(endpoint.conditions.ready ?? true)"),
+      ("endpoint_address_target_kind", endpoint.targetRef?.kind ?? ""),
+      ("endpoint_address_target_name", endpoint.targetRef?.name ?? ""),
     ]
     return own + Self.metadata(of: service).map { ("service_" + $0, $1) }
   }
@@ -75,13 +76,13 @@ struct ScrapeCandidates {
   private let pods: [ClusterObject]
   private let services: [ClusterObject]
   private let podsByKey: [String: ClusterObject]
-  private let slicesByService: [String: [ClusterObject]]
+  private let slicesByService: [String: [DiscoveryV1.EndpointSlice]]
 
   init(_ objects: ClusterObjects) {
     (pods, services) = (objects[.pods], objects[.services])
     podsByKey = Dictionary(pods.map { ($0.key, $0) }) { first, _ in first }
-    slicesByService = Dictionary(grouping: objects[.endpointSlices]) {
-      "\($0.namespace)/\($0.labels["kubernetes.io/service-name"] ?? "")"
+    slicesByService = Dictionary(grouping: objects.views(of: .endpointSlices)) {
+      "\($0.metadata.namespace)/\($0.metadata.labels["kubernetes.io/service-name"] ?? "")"
     }
   }
 
@@ -95,10 +96,10 @@ struct ScrapeCandidates {
   }
 
   private func of(pod: ClusterObject) -> [ScrapeCandidate] {
-    let bare = ScrapeCandidate(address: pod.status.text("podIP"), pod: pod)
+    let bare = ScrapeCandidate(address: pod.asPod.status.podIP, pod: pod)
     let declared = Self.ports(of: pod).map { container, port in
       var candidate = bare
-      candidate.port = port.text("containerPort")
+      candidate.port = port.numberText
       (candidate.container, candidate.containerPort) = (container, port)
       return candidate
     }
@@ -107,40 +108,49 @@ struct ScrapeCandidates {
 
   private func of(service: ClusterObject) -> [ScrapeCandidate] {
     // A pod behind a dual-stack Service is scraped only once.
-    let family = service.spec.list("ipFamilies").first?.string ?? "IPv4"
+    let family = CoreV1.Service(value: service.json).spec.ipFamilies.first ?? "IPv4"
     var found: [ScrapeCandidate] = []
-    for slice in slicesByService[service.key] ?? [] where slice.json.text("addressType") == family {
-      let ports = slice.json.list("ports").filter(Self.isTCP)
-      for port in ports.isEmpty ? [.null] : ports {
-        found += slice.json.list("endpoints").map { candidate($0, at: port, of: service) }
+    for slice in slicesByService[service.key] ?? [] where slice.addressType == family {
+      let ports = slice.ports.filter { Self.isTCP($0.protocol ?? "") }
+      for port in ports.isEmpty ? [.empty] : ports {
+        found += slice.endpoints.map { candidate($0, at: port, of: service) }
       }
     }
     return found
   }
 
-  private func candidate(_ endpoint: JSONValue, at port: JSONValue, of service: ClusterObject)
-    -> ScrapeCandidate
-  {
+  private func candidate(
+    _ endpoint: DiscoveryV1.Endpoint, at port: DiscoveryV1.EndpointPort, of service: ClusterObject
+  ) -> ScrapeCandidate {
     var candidate = ScrapeCandidate(
-      address: endpoint.list("addresses").first?.string ?? "", port: port.text("port"),
-      service: service, endpoint: endpoint, servicePortName: port.text("name"))
-    guard endpoint.text("targetRef", "kind") == "Pod",
-      let pod = podsByKey["\(service.namespace)/\(endpoint.text("targetRef", "name"))"]
+      address: endpoint.addresses.first ?? "", port: port.port?.description ?? "",
+      service: service, endpoint: endpoint, servicePortName: port.name ?? "")
+    guard let target = endpoint.targetRef, target.kind == "Pod",
+      let pod = podsByKey["\(service.namespace)/\(target.name)"]
     else { return candidate }
     candidate.pod = pod
-    let declared = Self.ports(of: pod).first { $0.port.text("containerPort") == candidate.port }
+    let declared = Self.ports(of: pod).first { $0.port.numberText == candidate.port }
     if let declared { (candidate.container, candidate.containerPort) = declared }
     return candidate
   }
 
-  private static func ports(of pod: ClusterObject) -> [(container: JSONValue, port: JSONValue)] {
-    let sidecars = pod.spec.list("initContainers").filter { $0.text("restartPolicy") == "Always" }
-    return (pod.spec.list("containers") + sidecars).flatMap { container in
-      container.list("ports").filter(isTCP).map { (container, $0) }
+  private static func ports(of pod: ClusterObject) -> [(
+    container: CoreV1.Container, port: CoreV1.ContainerPort
+  )] {
+    let spec = pod.asPod.spec
+    return (spec.containers + spec.sidecars).flatMap { container in
+      container.ports.filter { isTCP($0.protocol) }.map { (container, $0) }
     }
   }
 
-  private static func isTCP(_ port: JSONValue) -> Bool {
-    ["", "TCP"].contains(port.text("protocol"))
-  }
+  private static func isTCP(_ name: String) -> Bool { name.isEmpty || name == "TCP" }
+}
+
+extension ClusterObject {
+  fileprivate var asPod: CoreV1.Pod { CoreV1.Pod(value: json) }
+}
+
+extension CoreV1.ContainerPort {
+  /// The port number as a label value; empty if there is none.
+  fileprivate var numberText: String { containerPort == 0 ? "" : "\(containerPort)" }
 }

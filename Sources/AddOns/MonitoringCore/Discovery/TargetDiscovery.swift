@@ -1,5 +1,6 @@
 public import Base
 import JSON
+import Objects
 
 /// The scrape targets that a cluster's objects define.
 public struct TargetDiscovery: Sendable {
@@ -18,8 +19,8 @@ public struct TargetDiscovery: Sendable {
   public init(_ objects: ClusterObjects, interval: Duration, nodePages: [NodeMetricsEndpoint] = [])
   {
     let (nodes, candidates) = (objects[.nodes], ScrapeCandidates(objects))
-    let addresses = nodes.flatMap { $0.status.list("addresses") }
-    nodeAddresses = Set(addresses.compactMap { IPAddress($0.text("address")) })
+    let addresses = nodes.flatMap { CoreV1.Node(value: $0.json).status.addresses }
+    nodeAddresses = Set(addresses.compactMap { IPAddress($0.address) })
     for node in nodes {
       targets += (NodeMetricsEndpoint.ofAgents + nodePages).compactMap {
         $0.target(on: node, every: interval)

@@ -1,6 +1,7 @@
 import Base
 import HTTP
 import JSON
+import Objects
 import PromQL
 
 /// Creates targets from candidates. As in Prometheus, the parts of the URL are labels until then,
@@ -62,15 +63,15 @@ struct TargetTemplate {
   private static func check(_ host: String, belongsTo candidate: ScrapeCandidate)
     throws(DiscoveryError)
   {
-    let status = candidate.pod?.status ?? .null
-    guard let address = IPAddress(host), [candidate.address, status.text("hostIP")].contains(host)
+    let status = candidate.podStatus
+    guard let address = IPAddress(host), [candidate.address, status.hostIP].contains(host)
     else {
       throw DiscoveryError(
         "the host in the __address__ label is \(host); it must be the IP address "
           + "of the endpoint or of its node")
     }
     // Pods that run as host processes have the loopback address.
-    let isOwnLoopback = address.isLoopback && host == status.text("podIP")
+    let isOwnLoopback = address.isLoopback && host == status.podIP
     guard isOwnLoopback || address.isOpenToAllNamespaces
     else {
       throw DiscoveryError(

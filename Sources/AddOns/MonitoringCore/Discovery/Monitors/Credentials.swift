@@ -1,6 +1,7 @@
 import Base
 import HTTP
 import JSON
+import Objects
 
 /// The passwords, tokens and certificates that a monitor's endpoint or a webhook reads from the
 /// Secrets and ConfigMaps of its own namespace.
@@ -105,7 +106,7 @@ struct Credentials {
       throw DiscoveryError(
         "\(reference.kind) \(reference.name) not found in namespace \(reference.namespace)")
     }
-    guard let text = object.json["data"]?[reference.key]?.string else {
+    guard let text = CoreV1.ConfigMap(value: object.json).data[reference.key] else {
       throw DiscoveryError(
         "key \"\(reference.key)\" not found in \(reference.kind) \(reference.name)")
     }

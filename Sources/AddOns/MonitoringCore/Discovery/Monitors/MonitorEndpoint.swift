@@ -67,17 +67,17 @@ struct MonitorEndpoint {
 
   private func hasPort(_ candidate: ScrapeCandidate) -> Bool {
     if role == .service, !json.text("port").isEmpty { return candidate.servicePortName == portName }
-    return ["", candidate.port, candidate.containerPort.text("name")].contains(portName)
+    return ["", candidate.port, candidate.containerPort.name].contains(portName)
   }
 
   private func labels(of candidate: ScrapeCandidate) -> Labels {
     var labels: Labels = [
       "namespace": candidate.namespace, "service": candidate.service?.name ?? "",
-      "pod": candidate.pod?.name ?? "", "container": candidate.container.text("name"),
+      "pod": candidate.pod?.name ?? "", "container": candidate.container.name,
       "endpoint": portName,
     ]
-    if candidate.endpoint.text("targetRef", "kind") == "Node" {
-      labels["node"] = candidate.endpoint.text("targetRef", "name")
+    if let target = candidate.endpoint.targetRef, target.kind == "Node" {
+      labels["node"] = target.name
     }
     for (list, object) in [("targetLabels", candidate.service), ("podTargetLabels", candidate.pod)]
     {

@@ -1,92 +1,79 @@
-import JSON
+import Objects
 
 extension StateMetrics {
-  /// A kind of controller, whose series are mostly counts from its status.
-  private struct Workload {
-    let collection: ClusterObjects.Collection
-    let kind: String
-    /// The name of the series that reports `spec.replicas`.
-    var desiredReplicas: String?
-    /// The status field that each series reports, by the series name after `status_`.
-    let counts: KeyValuePairs<String, String>
+  mutating func add(deployment: AppsV1.Deployment) {
+    let status = deployment.status
+    begin(deployment.metadata, kind: "deployment")
+    add("spec_replicas", count: deployment.spec.replicas)
+    add("status_replicas", count: status.replicas)
+    add("status_replicas_ready", count: status.readyReplicas)
+    add("status_replicas_available", count: status.availableReplicas)
+    add("status_replicas_unavailable", count: status.unavailableReplicas)
+    add("status_replicas_updated", count: status.updatedReplicas)
+    add("status_observed_generation", count: status.observedGeneration)
+    add("metadata_generation", count: deployment.metadata.generation)
+    add(conditions: status.conditions)
   }
 
-  private static let workloads = [
-    Workload(
-      collection: .deployments, kind: "deployment", desiredReplicas: "spec_replicas",
-      counts: [
-        "replicas": "replicas", "replicas_ready": "readyReplicas",
-        "replicas_available": "availableReplicas", "replicas_unavailable": "unavailableReplicas",
-        "replicas_updated": "updatedReplicas", "observed_generation": "observedGeneration",
-      ]),
-    Workload(
-      collection: .replicaSets, kind: "replicaset", desiredReplicas: "spec_replicas",
-      counts: ["replicas": "replicas", "ready_replicas": "readyReplicas"]),
-    Workload(
-      collection: .statefulSets, kind: "statefulset", desiredReplicas: "replicas",
-      counts: [
-        "replicas": "replicas", "replicas_ready": "readyReplicas",
-        "replicas_available": "availableReplicas", "replicas_updated": "updatedReplicas",
-        "observed_generation": "observedGeneration",
-      ]),
-    Workload(
-      collection: .daemonSets, kind: "daemonset",
-      counts: [
-        "desired_number_scheduled": "desiredNumberScheduled",
-        "current_number_scheduled": "currentNumberScheduled",
-        "updated_number_scheduled": "updatedNumberScheduled", "number_ready": "numberReady",
-        "number_available": "numberAvailable", "number_unavailable": "numberUnavailable",
-        "number_misscheduled": "numberMisscheduled",
-      ]),
-    Workload(
-      collection: .jobs, kind: "job",
-      counts: ["active": "active", "succeeded": "succeeded", "failed": "failed"]),
-  ]
-
-  mutating func addWorkloads(of objects: ClusterObjects) {
-    for workload in Self.workloads {
-      for object in objects[workload.collection] { add(object, as: workload) }
-    }
+  mutating func add(replicaSet: AppsV1.ReplicaSet) {
+    begin(replicaSet.metadata, kind: "replicaset")
+    add("spec_replicas", count: replicaSet.spec.replicas)
+    add("status_replicas", count: replicaSet.status.replicas)
+    add("status_ready_replicas", count: replicaSet.status.readyReplicas)
+    add("metadata_generation", count: replicaSet.metadata.generation)
+    add(owners: replicaSet.metadata.ownerReferences)
   }
 
-  private mutating func add(_ object: ClusterObject, as workload: Workload) {
+  mutating func add(statefulSet: AppsV1.StatefulSet) {
+    let status = statefulSet.status
+    begin(statefulSet.metadata, kind: "statefulset")
+    add("replicas", count: statefulSet.spec.replicas)
+    add("status_replicas", count: status.replicas)
+    add("status_replicas_ready", count: status.readyReplicas)
+    add("status_replicas_available", count: status.availableReplicas)
+    add("status_replicas_updated", count: status.updatedReplicas)
+    add("status_observed_generation", count: status.observedGeneration)
+    add("metadata_generation", count: statefulSet.metadata.generation)
+    add("status_current_revision", [("revision", status.currentRevision)])
+    add("status_update_revision", [("revision", status.updateRevision)])
+  }
+
+  mutating func add(daemonSet: AppsV1.DaemonSet) {
+    let status = daemonSet.status
+    begin(daemonSet.metadata, kind: "daemonset")
+    add("status_desired_number_scheduled", count: status.desiredNumberScheduled)
+    add("status_current_number_scheduled", count: status.currentNumberScheduled)
+    add("status_updated_number_scheduled", count: status.updatedNumberScheduled)
+    add("status_number_ready", count: status.numberReady)
+    add("status_number_available", count: status.numberAvailable)
+    add("status_number_unavailable", count: status.numberUnavailable)
+    add("status_number_misscheduled", count: status.numberMisscheduled)
+    add("metadata_generation", count: daemonSet.metadata.generation)
+  }
+
+  mutating func add(job: BatchV1.Job) {
+    let (metadata, status) = (job.metadata, job.status)
     // The label `job` is already used by the target.
-    let label = workload.collection == .jobs ? "job_name" : workload.kind
     begin(
-      object, kind: workload.kind,
-      identity: [("namespace", object.namespace), (label, object.name)])
-    if let name = workload.desiredReplicas { add(name, count: object.spec["replicas"]) }
-    for (name, field) in workload.counts { add("status_" + name, count: object.status[field]) }
-    if workload.collection == .jobs { return addOutcome(ofJob: object) }
-    add("metadata_generation", count: object.json["metadata"]?["generation"])
-    if workload.collection == .deployments { addConditions(of: object) }
-    if workload.collection == .replicaSets { addOwners(of: object) }
-    if workload.collection == .statefulSets { addRevisions(of: object) }
+      metadata, kind: "job",
+      identity: [("namespace", metadata.namespace), ("job_name", metadata.name)])
+    add("status_active", count: status.active)
+    add("status_succeeded", count: status.succeeded)
+    add("status_failed", count: status.failed)
+    add(owners: metadata.ownerReferences)
+    add("status_start_time", time: status.startTime)
+    add("status_completion_time", time: status.completionTime)
+    add("complete", condition: status.conditions["Complete"])
+    add("failed", condition: status.conditions["Failed"])
   }
 
-  private mutating func addRevisions(of statefulSet: ClusterObject) {
-    add("status_current_revision", [("revision", statefulSet.status.text("currentRevision"))])
-    add("status_update_revision", [("revision", statefulSet.status.text("updateRevision"))])
-  }
-
-  private mutating func addOutcome(ofJob job: ClusterObject) {
-    addOwners(of: job)
-    add("status_start_time", time: job.status.text("startTime"))
-    add("status_completion_time", time: job.status.text("completionTime"))
-    for type in ["Complete", "Failed"] {
-      guard let status = job.condition(type) else { continue }
-      add(type.lowercased(), label: ("condition", status), among: Self.conditionStatuses)
-    }
-  }
-
-  mutating func add(cronJob: ClusterObject) {
+  mutating func add(cronJob: BatchV1.CronJob) {
     let (spec, status) = (cronJob.spec, cronJob.status)
-    begin(cronJob, kind: "cronjob")
-    let policy = ("concurrency_policy", spec.text("concurrencyPolicy"))
-    add("info", [("schedule", spec.text("schedule")), policy])
-    add("spec_suspend", isTrue: spec["suspend"]?.bool == true)
-    add("status_active", value: Double(status.list("active").count))
-    add("status_last_schedule_time", time: status.text("lastScheduleTime"))
-    add("status_last_successful_time", time: status.text("lastSuccessfulTime"))
+    begin(cronJob.metadata, kind: "cronjob")
+    add("info", [("schedule", spec.schedule), ("concurrency_policy", spec.concurrencyPolicy)])
+    add("spec_suspend", isTrue: spec.suspend == true)
+    add("status_active", value: Double(status.active.count))
+    add("status_last_schedule_time", time: status.lastScheduleTime)
+    add("status_last_successful_time", time: status.lastSuccessfulTime)
   }
 }

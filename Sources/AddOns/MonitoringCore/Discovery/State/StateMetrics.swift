@@ -1,5 +1,4 @@
 public import Base
-import JSON
 import Objects
 
 /// Renders the state of a cluster's objects as metrics, with the names of kube-state-metrics.
@@ -13,29 +12,34 @@ public struct StateMetrics {
 
   public static func text(of objects: ClusterObjects) -> Bytes {
     var state = StateMetrics()
-    for namespace in objects[.namespaces] { state.add(namespace: namespace) }
-    for node in objects[.nodes] { state.add(node: node) }
-    for pod in objects[.pods] { state.add(pod: pod) }
-    state.addWorkloads(of: objects)
-    for cronJob in objects[.cronJobs] { state.add(cronJob: cronJob) }
-    for autoscaler in objects[.autoscalers] { state.add(autoscaler: autoscaler) }
-    for budget in objects[.disruptionBudgets] { state.add(disruptionBudget: budget) }
-    for quota in objects[.quotas] { state.add(quota: quota) }
-    for claim in objects[.claims] { state.add(claim: claim) }
-    for volume in objects[.volumes] { state.add(volume: volume) }
+    objects.views(of: .namespaces).forEach { state.add(namespace: $0) }
+    objects.views(of: .nodes).forEach { state.add(node: $0) }
+    objects.views(of: .pods).forEach { state.add(pod: $0) }
+    objects.views(of: .deployments).forEach { state.add(deployment: $0) }
+    objects.views(of: .replicaSets).forEach { state.add(replicaSet: $0) }
+    objects.views(of: .statefulSets).forEach { state.add(statefulSet: $0) }
+    objects.views(of: .daemonSets).forEach { state.add(daemonSet: $0) }
+    objects.views(of: .jobs).forEach { state.add(job: $0) }
+    objects.views(of: .cronJobs).forEach { state.add(cronJob: $0) }
+    objects.views(of: .autoscalers).forEach { state.add(autoscaler: $0) }
+    objects.views(of: .disruptionBudgets).forEach { state.add(disruptionBudget: $0) }
+    objects.views(of: .quotas).forEach { state.add(quota: $0) }
+    objects.views(of: .claims).forEach { state.add(claim: $0) }
+    objects.views(of: .volumes).forEach { state.add(volume: $0) }
     return state.page.take()
   }
 
   /// Starts the series of one object, and adds its creation time.
-  mutating func begin(_ object: ClusterObject, kind: String, identity: Pairs) {
+  mutating func begin(_ metadata: MetaV1.ObjectMeta, kind: String, identity: Pairs) {
     prefix = "kube_\(kind)"
     self.identity = identity
-    add("created", time: object.json.text("metadata", "creationTimestamp"))
+    add("created", time: metadata.creationTimestamp)
   }
 
   /// Starts the series of an object whose name is in a label named after its kind.
-  mutating func begin(_ object: ClusterObject, kind: String) {
-    begin(object, kind: kind, identity: [("namespace", object.namespace), (kind, object.name)])
+  mutating func begin(_ metadata: MetaV1.ObjectMeta, kind: String) {
+    begin(
+      metadata, kind: kind, identity: [("namespace", metadata.namespace), (kind, metadata.name)])
   }
 
   /// Adds the series `kube_KIND_NAME`, or `kube_KIND` for an empty name.
@@ -52,13 +56,13 @@ public struct StateMetrics {
   }
 
   /// Adds a count. A missing value is 0, because the API omits zero counts.
-  mutating func add(_ name: String, _ labels: Pairs = [], count: JSONValue?) {
-    add(name, labels, value: Double(count?.int64 ?? 0))
+  mutating func add(_ name: String, _ labels: Pairs = [], count: Int64?) {
+    add(name, labels, value: Double(count ?? 0))
   }
 
   /// Adds the time in seconds since 1970, if there is one.
-  mutating func add(_ name: String, time text: String) {
-    if let time = WallTime(rfc3339: text) { add(name, value: Double(time.milliseconds / 1000)) }
+  mutating func add(_ name: String, time: WallTime?) {
+    if let time { add(name, value: Double(time.milliseconds / 1000)) }
   }
 
   /// Adds a series for each choice. The one that matches the label's value is 1, and the others are
@@ -73,43 +77,44 @@ public struct StateMetrics {
   }
 
   /// Adds a quantity such as `250m` or `1Gi`, if there is one.
-  mutating func add(_ name: String, _ labels: Pairs = [], quantity json: JSONValue?) {
-    guard let json, let quantity = Quantity(json: json) else { return }
+  mutating func add(_ name: String, _ labels: Pairs = [], quantity: Quantity?) {
+    guard let quantity else { return }
     let fitsInThousandths = quantity.value < Int64.max / 1000
     let value = fitsInThousandths ? Double(quantity.milliValue) / 1000 : Double(quantity.value)
     add(name, labels, value: value)
   }
 
-  mutating func add(_ name: String, _ labels: Pairs = [], resources: JSONValue?) {
-    for member in resources?.object?.members ?? [] {
+  mutating func add(_ name: String, _ labels: Pairs = [], resources: ResourceList) {
+    for (resource, quantity) in resources.entries {
       let isBytes = ["memory", "ephemeral-storage", "hugepages-"].contains {
-        member.name.hasPrefix($0)
+        resource.hasPrefix($0)
       }
-      let unit = member.name == "cpu" ? "core" : isBytes ? "byte" : "integer"
-      add(
-        name, labels + [("resource", member.name.asLabelName), ("unit", unit)],
-        quantity: member.value)
+      let unit = resource == "cpu" ? "core" : isBytes ? "byte" : "integer"
+      add(name, labels + [("resource", resource.asLabelName), ("unit", unit)], quantity: quantity)
     }
   }
 
-  static let conditionStatuses = ["true", "false", "unknown"]
+  private static let conditionStatuses = ["true", "false", "unknown"]
 
-  mutating func addConditions(of object: ClusterObject) {
-    for condition in object.status.list("conditions") {
+  /// Adds the status of one condition, if the object has it.
+  mutating func add(_ name: String, condition: Condition?) {
+    guard let condition else { return }
+    add(name, label: ("condition", condition.status.lowercased()), among: Self.conditionStatuses)
+  }
+
+  mutating func add(conditions: [Condition]) {
+    for condition in conditions {
       add(
-        "status_condition", [("condition", condition.text("type"))],
-        label: ("status", condition.text("status").lowercased()), among: Self.conditionStatuses)
+        "status_condition", [("condition", condition.type)],
+        label: ("status", condition.status.lowercased()), among: Self.conditionStatuses)
     }
   }
 
-  mutating func addOwners(of object: ClusterObject) {
-    let owners = object.json.list("metadata", "ownerReferences")
+  mutating func add(owners: [MetaV1.OwnerReference]) {
     if owners.isEmpty { add("owner") }
     for owner in owners {
-      let isController = ("owner_is_controller", "\(owner["controller"]?.bool ?? false)")
-      add(
-        "owner",
-        [("owner_kind", owner.text("kind")), ("owner_name", owner.text("name")), isController])
+      let isController = ("owner_is_controller", "\(owner.controller ?? false)")
+      add("owner", [("owner_kind", owner.kind), ("owner_name", owner.name), isController])
     }
   }
 }
