@@ -32,9 +32,9 @@ public struct BootstrapPolicy: Sendable {
       default:
         precondition(line.first == " ", "a rule is set off")
         let last = roles.count - 1
-        var rules = roles[last].object["rules"]?.array ?? []
-        rules.append(Self.rule(tokens).json)
-        roles[last].object["rules"] = .array(rules)
+        var role = RBACV1.ClusterRole(roles[last].object)
+        role.rules.append(RBACV1.PolicyRule(value: Self.rule(tokens).json))
+        roles[last].object = role.json
       }
     }
     self.roles = roles
@@ -54,8 +54,8 @@ public struct BootstrapPolicy: Sendable {
   }
 
   private static func role(_ tokens: [String]) -> JSONObject {
-    var labels: JSONObject = defaultLabels
-    var object = JSONObject()
+    var labels = defaultLabels
+    var role = RBACV1.ClusterRole.empty
     for option in tokens.dropFirst(2) {
       let parts = option.split(byte: "=")
       precondition(parts.count == 2, "an option has a value")
@@ -63,41 +63,35 @@ public struct BootstrapPolicy: Sendable {
       switch parts[0] {
       case "into": labels[label] = "true"
       case "gathers":
-        let selector: JSONValue = .object(JSONObject([.init(name: label, value: "true")]))
-        object["aggregationRule"] = ["clusterRoleSelectors": [["matchLabels": selector]]]
+        let selector = MetaV1.LabelSelector { $0.matchLabels[label] = "true" }
+        role.aggregationRule = .init { $0.clusterRoleSelectors = [selector] }
       case "in": break
       default: preconditionFailure("an unknown option: \(option)")
       }
     }
-    object["metadata"] = metadata(tokens, labels)
-    return object
+    role.metadata = metadata(tokens, labels)
+    return role.json
   }
 
   private static func binding(_ tokens: [String]) -> JSONObject {
     guard let to = tokens.firstIndex(of: "to") else {
       preconditionFailure("a binding is to somebody")
     }
-    let subjects = tokens[(to + 1)...].map(subject)
     let role = option("of", of: tokens) ?? tokens[1]
     let kind: Kind = option("in", of: tokens) == nil ? .clusterRole : .role
-    var object = JSONObject([
-      .init(name: "metadata", value: metadata(tokens, defaultLabels)),
-      .init(
-        name: "roleRef",
-        value: ["apiGroup": .string(group), "kind": .string(kind.name), "name": .string(role)]),
-    ])
-    if !subjects.isEmpty { object["subjects"] = .array(subjects) }
-    return object
+    return RBACV1.ClusterRoleBinding {
+      $0.metadata = metadata(tokens, defaultLabels)
+      $0.roleRef = .init { ($0.apiGroup, $0.kind, $0.name) = (group, kind.name, role) }
+      $0.subjects = tokens[(to + 1)...].map(subject)
+    }.json
   }
 
-  private static func subject(_ text: String) -> JSONValue {
+  private static func subject(_ text: String) -> RBACV1.Subject {
     let parts = text.split(byte: "/").map(String.init)
     guard parts.count == 3 else {
-      return ["apiGroup": .string(group), "kind": .string(parts[0]), "name": .string(parts[1])]
+      return .init { ($0.apiGroup, $0.kind, $0.name) = (group, parts[0], parts[1]) }
     }
-    return [
-      "kind": .string(parts[0]), "namespace": .string(parts[1]), "name": .string(parts[2]),
-    ]
+    return .init { ($0.kind, $0.namespace, $0.name) = (parts[0], parts[1], parts[2]) }
   }
 
   private static func rule(_ tokens: [String]) -> PolicyRule {
@@ -120,17 +114,12 @@ public struct BootstrapPolicy: Sendable {
     text.split(byte: ",").map(String.init)
   }
 
-  private static let defaultLabels = JSONObject([
-    .init(name: "kubernetes.io/bootstrapping", value: "rbac-defaults")
-  ])
+  private static let defaultLabels = StringMap(["kubernetes.io/bootstrapping": "rbac-defaults"])
 
-  private static func metadata(_ tokens: [String], _ labels: JSONObject) -> JSONValue {
-    var metadata = JSONObject()
-    metadata["name"] = .string(tokens[1])
-    metadata["namespace"] = option("in", of: tokens).map(JSONValue.string)
-    metadata["labels"] = .object(labels)
-    metadata["annotations"] = .object(
-      JSONObject([.init(name: BootstrapPolicyReconciler.autoupdateAnnotation, value: "true")]))
-    return .object(metadata)
+  private static func metadata(_ tokens: [String], _ labels: StringMap) -> MetaV1.ObjectMeta {
+    MetaV1.ObjectMeta {
+      ($0.name, $0.namespace, $0.labels) = (tokens[1], option("in", of: tokens) ?? "", labels)
+      $0.annotations[BootstrapPolicyReconciler.autoupdateAnnotation] = "true"
+    }
   }
 }

@@ -28,12 +28,12 @@ public enum ReservedPorts {
   static func users(in view: ClusterView) -> [String: String] {
     var users = fixed
     for list in view.objects(.configMap, in: namespace) where list.objectKey.map(isList) == true {
-      for entry in list.json["data"]?.object?.members ?? [] {
-        users["\(entry.name)/TCP"] = "the Keelson process \(entry.value.string ?? "")"
+      for (port, process) in CoreV1.ConfigMap(list).data.entries {
+        users["\(port)/TCP"] = "the Keelson process \(process)"
       }
     }
     let api = view[ObjectKey(.service, namespace: "default", name: "kubernetes")]
-    if let port = api?.json["spec"]?["ports"]?[0]?["targetPort"]?.int64 {
+    if let api, case .int(let port) = CoreV1.Service(api).spec.ports.first?.targetPort {
       users["\(port)/TCP"] = "the API server"
     }
     for node in view.objects(.node) {

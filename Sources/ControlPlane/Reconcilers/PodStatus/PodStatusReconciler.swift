@@ -54,7 +54,7 @@ public struct PodStatusReconciler: Reconciler {
     let isCurrent =
       pod.meta.generation != CoreV1.Pod(pod).status.observedGeneration
       && report.json["desiredRevision"]?.int64 ?? 0 >= desired.modRevision
-      && desired.json["spec"] == pod.json["spec"]
+      && CoreV1.Pod(desired).spec == CoreV1.Pod(pod).spec
       && desired.meta.isBeingDeleted == pod.meta.isBeingDeleted
     return Self.merge(report, into: pod, on: node, in: view, now: context.now, isCurrent: isCurrent)
   }
