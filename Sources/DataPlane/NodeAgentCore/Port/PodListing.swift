@@ -1,5 +1,6 @@
 import Base
 public import JSON
+import Objects
 
 /// A snapshot of the node's pods, for the kubelet's `/pods` and `/runningpods`.
 public struct PodListing: Sendable {
@@ -24,22 +25,17 @@ public struct PodListing: Sendable {
   }
 
   private static func pod(spec: Bytes, report: PodReport) -> JSONValue {
-    let value: JSONValue
-    do {
-      value = try JSONValue(parsing: spec)
-    } catch {
-      // The status reports the problem.
-      value = [:]
+    // If the spec is invalid JSON, the status reports that.
+    let desired = CoreV1.Pod(value: try? JSONValue(parsing: spec))
+    var (metadata, status) = (desired.metadata, report.status.view)
+    (metadata.name, metadata.namespace, metadata.uid) = (report.name, report.namespace, report.uid)
+    if status.hostIPs.isEmpty, !status.hostIP.isEmpty {
+      status.hostIPs = [.init { $0.ip = status.hostIP }]
     }
-    var metadata = value["metadata"]?.object ?? JSONObject()
-    metadata["name"] = .string(report.name)
-    metadata["namespace"] = .string(report.namespace)
-    metadata["uid"] = .string(report.uid)
-    var status = report.status.json.object ?? JSONObject()
-    for (field, list) in [("hostIP", "hostIPs"), ("podIP", "podIPs")] {
-      if status[list] == nil, let address = status[field] { status[list] = [["ip": address]] }
+    if status.podIPs.isEmpty, !status.podIP.isEmpty {
+      status.podIPs = [.init { $0.ip = status.podIP }]
     }
-    return ["metadata": .object(metadata), "spec": value["spec"] ?? [:], "status": .object(status)]
+    return CoreV1.Pod { ($0.metadata, $0.spec, $0.status) = (metadata, desired.spec, status) }.value
   }
 }
 

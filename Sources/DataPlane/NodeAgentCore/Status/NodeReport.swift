@@ -152,22 +152,20 @@ public struct NodeReport: Hashable, Sendable {
   }
 
   public var json: JSONValue {
-    var status = JSONObject(resources)
-    status["addresses"] = .array(addresses)
-    status["conditions"] = .array(conditions)
-    if let port {
-      status["daemonEndpoints"] = ["kubeletEndpoint": ["Port": .number(JSONNumber(Int64(port)))]]
-    }
-    status["nodeInfo"] = hostInfo.json
+    var status = CoreV1.NodeStatus(JSONObject(resources))
+    (status.addresses, status.conditions) = (addresses, conditions)
+    if let port { status.daemonEndpoints.kubeletEndpoint.Port = Int64(port) }
+    status.nodeInfo = hostInfo.view
+    // A view would omit empty lists, and the Node would then keep its previous entries.
     if let runtimeHandlers {
       let names =
         isolation.containerSupportError == nil ? runtimeHandlers.programs.keys.sorted() : []
-      status["runtimeHandlers"] = .array(names.map { ["name": .string($0)] })
+      status.json["runtimeHandlers"] = .array(names.map { ["name": .string($0)] })
     }
     let hasContainers = isolation.runtime == RuntimeClass.containers.rawValue
-    status["features"] = ["supplementalGroupsPolicy": .bool(hasContainers)]
+    status.features = .init { $0.supplementalGroupsPolicy = hasContainers }
     if hasContainers || !images.isEmpty {
-      status["images"] = .array(
+      status.json["images"] = .array(
         images.sorted { $0.sizeBytes > $1.sizeBytes }.prefix(Self.imagesMax).map {
           [
             "names": .array($0.names.map(JSONValue.string)),
@@ -175,12 +173,14 @@ public struct NodeReport: Hashable, Sendable {
           ]
         })
     }
+    let metadata = MetaV1.ObjectMeta {
+      ($0.name, $0.labels) = (node, StringMap(registration.labels))
+    }
     return .compactObject([
       "apiVersion": "v1", "kind": "Node",
       "hasNoExternalIP": registration.externalAddresses == [] ? true : nil,
-      "metadata": .compactObject(["name": .string(node), "labels": registration.labelsJSON]),
-      "spec": spec, "status": .object(status), "registered": .bool(isRegistered),
-      ServiceLinks.capability: true, "storage": storage,
+      "metadata": metadata.value, "spec": spec.value, "status": status.value,
+      "registered": .bool(isRegistered), ServiceLinks.capability: true, "storage": storage,
       "isolation": [
         "runtime": .string(isolation.runtime), "cgroups": .string(isolation.cgroupMode),
         "keptLimits": .array(isolation.enforcedLimits.map { .string($0) }),
@@ -191,21 +191,19 @@ public struct NodeReport: Hashable, Sendable {
     ])
   }
 
-  private var spec: JSONValue {
-    let ranges = podRanges.map { JSONValue.string($0.description) }
-    return .compactObject([
-      "podCIDR": ranges.first, "podCIDRs": ranges.first.map { _ in .array(ranges) },
-      "taints": registration.taintsJSON,
-    ])
+  private var spec: CoreV1.NodeSpec {
+    let ranges = podRanges.map(\.description)
+    return CoreV1.NodeSpec {
+      ($0.podCIDR, $0.podCIDRs) = (ranges.first ?? "", ranges)
+      $0.taints = registration.taints.map(\.view)
+    }
   }
 
-  private var addresses: [JSONValue] {
-    let name: JSONValue = ["type": "Hostname", "address": .string(hostInfo.hostName)]
-    let internalAddresses = [address, ipv6Address?.description].compactMap(\.self)
-    return [name] + internalAddresses.map { ["type": "InternalIP", "address": .string($0)] }
-      + (registration.externalAddresses ?? []).map {
-        ["type": "ExternalIP", "address": .string("\($0)")]
-      }
+  private var addresses: [CoreV1.NodeAddress] {
+    var entries = [("Hostname", hostInfo.hostName), ("InternalIP", address)]
+    if let ipv6Address { entries.append(("InternalIP", "\(ipv6Address)")) }
+    entries += (registration.externalAddresses ?? []).map { ("ExternalIP", "\($0)") }
+    return entries.map { entry in .init { ($0.type, $0.address) = entry } }
   }
 
   /// The conditions' states, by type.
@@ -215,8 +213,7 @@ public struct NodeReport: Hashable, Sendable {
       (Self.containersUnavailableCondition, isolation.containerSupportError != nil),
     ]
     let pressureConditions = Pressure.allCases.map { ($0.rawValue, pressures.contains($0)) }
-    let isReady = !isShuttingDown && networkProblem == nil && diskProblem == nil
-    return [("Ready", isReady)] + pressureConditions + customConditions
+    return [("Ready", notReadyMessage == nil)] + pressureConditions + customConditions
   }
 
   mutating func recordTransitions(at time: WallTime) {
@@ -240,32 +237,29 @@ public struct NodeReport: Hashable, Sendable {
     return ("ControllersMissing", "\(unenforced) limits are not enforced" + cause)
   }
 
-  private var conditions: [JSONValue] {
-    states.map { type, isTrue in
-      var object = JSONObject()
-      object["type"] = .string(type)
-      object["status"] = .string(isTrue ? "True" : "False")
-      object["lastTransitionTime"] = transitions[type].map { .string($0.time.rfc3339) }
-      if type == "Ready", isShuttingDown {
-        object["reason"] = "KubeletNotReady"
-        object["message"] = .string(Self.shutdownMessage)
-      } else if type == "Ready", let diskProblem {
-        object["reason"] = "KubeletNotReady"
-        object["message"] = .string(diskProblem)
-      } else if type == "Ready", let networkProblem {
-        object["reason"] = "KubeletNotReady"
-        object["message"] = .string(
-          "container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady "
-            + "message:\(networkProblem)")
-      } else if type == Self.limitsUnenforcedCondition {
-        object["reason"] = .string(limitsCondition.reason)
-        object["message"] = .string(limitsCondition.message)
-      } else if type == Self.containersUnavailableCondition {
-        object["reason"] = isTrue ? "RuntimeUnusable" : "RuntimeReady"
-        object["message"] = .string(
-          isolation.containerSupportError ?? "the node can run containers")
+  /// The reason why the node is not ready; nil if it is ready.
+  private var notReadyMessage: String? {
+    if isShuttingDown { return Self.shutdownMessage }
+    return diskProblem
+      ?? networkProblem.map {
+        "container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady "
+          + "message:\($0)"
       }
-      return .object(object)
+  }
+
+  private var conditions: [Condition] {
+    states.map { type, isTrue in
+      var condition = Condition { ($0.type, $0.status) = (type, isTrue ? "True" : "False") }
+      condition.lastTransitionTime = transitions[type]?.time
+      if type == "Ready", let notReadyMessage {
+        (condition.reason, condition.message) = ("KubeletNotReady", notReadyMessage)
+      } else if type == Self.limitsUnenforcedCondition {
+        (condition.reason, condition.message) = limitsCondition
+      } else if type == Self.containersUnavailableCondition {
+        condition.reason = isTrue ? "RuntimeUnusable" : "RuntimeReady"
+        condition.message = isolation.containerSupportError ?? "the node can run containers"
+      }
+      return condition
     }
   }
 }
@@ -306,13 +300,12 @@ public struct HostInfo: Hashable, Sendable {
     runtimeVersion = ""
   }
 
-  var json: JSONValue {
-    [
-      "kernelVersion": .string(kernel), "osImage": .string(system), "operatingSystem": "linux",
-      "architecture": .string(architecture), "bootID": .string(boot),
-      "containerRuntimeVersion": .string(runtimeVersion),
-      "kubeletVersion": .string(Self.kubeletVersion),
-      "machineID": .string(machineID), "systemUUID": .string(systemUUID),
-    ]
+  var view: CoreV1.NodeSystemInfo {
+    CoreV1.NodeSystemInfo {
+      ($0.kernelVersion, $0.osImage, $0.operatingSystem) = (kernel, system, "linux")
+      ($0.architecture, $0.bootID) = (architecture, boot)
+      ($0.containerRuntimeVersion, $0.kubeletVersion) = (runtimeVersion, Self.kubeletVersion)
+      ($0.machineID, $0.systemUUID) = (machineID, systemUUID)
+    }
   }
 }

@@ -28,128 +28,92 @@ public struct PodReport: Equatable, Sendable {
   /// The report in the form of a core/v1 Pod, with the additional top-level field
   /// `desiredRevision`.
   public var json: JSONValue {
-    var object = JSONObject()
-    object["apiVersion"] = "v1"
-    object["kind"] = "Pod"
-    object["metadata"] = [
-      "name": .string(name), "namespace": .string(namespace), "uid": .string(uid),
-    ]
-    object["desiredRevision"] = .number(JSONNumber(desiredRevision))
-    object["status"] = status.json
-    object["staticPod"] = staticPod
-    if hasMounts { object["hasMounts"] = true }
-    return .object(object)
+    var pod = CoreV1.Pod { ($0.apiVersion, $0.kind) = ("v1", "Pod") }
+    pod.json["metadata"] = PodName(namespace: namespace, name: name, uid: uid).reference
+    pod.json["desiredRevision"] = .number(desiredRevision)
+    pod.status = status.view
+    pod.json["staticPod"] = staticPod
+    if hasMounts { pod.json["hasMounts"] = true }
+    return pod.value
   }
 }
 
 extension PodStatus {
-  public var json: JSONValue {
-    var object = JSONObject()
-    object["phase"] = .string(phase.rawValue)
-    if !reason.isEmpty { object["reason"] = .string(reason) }
-    if !message.isEmpty { object["message"] = .string(message) }
+  var view: CoreV1.PodStatus {
+    var status = CoreV1.PodStatus.empty
+    (status.phase, status.reason, status.message) = (phase.rawValue, reason, message)
     // The status reconciler adds the lists for a single address.
-    for (field, list, all) in [
-      ("hostIP", "hostIPs", hostAddresses), ("podIP", "podIPs", addresses),
-    ] {
-      object[field] = all.first.map(JSONValue.string)
-      if all.count > 1 { object[list] = .array(all.map { ["ip": .string($0)] }) }
-    }
-    if let startTime { object["startTime"] = .string(startTime.rfc3339) }
-    if !conditions.isEmpty { object["conditions"] = .array(conditions.map(\.json)) }
-    if !initContainers.isEmpty {
-      object["initContainerStatuses"] = .array(initContainers.map(\.json))
-    }
-    if !containers.isEmpty { object["containerStatuses"] = .array(containers.map(\.json)) }
-    if !ephemeralContainers.isEmpty {
-      object["ephemeralContainerStatuses"] = .array(ephemeralContainers.map(\.json))
-    }
-    return .object(object)
+    status.hostIP = hostAddresses.first ?? ""
+    if hostAddresses.count > 1 { status.hostIPs = hostAddresses.map { ip in .init { $0.ip = ip } } }
+    status.podIP = addresses.first ?? ""
+    if addresses.count > 1 { status.podIPs = addresses.map { ip in .init { $0.ip = ip } } }
+    status.startTime = startTime
+    status.conditions = conditions.map(\.view)
+    status.initContainerStatuses = initContainers.map(\.view)
+    status.containerStatuses = containers.map(\.view)
+    status.ephemeralContainerStatuses = ephemeralContainers.map(\.view)
+    return status
   }
 }
 
 extension PodStatus.Condition {
-  fileprivate var json: JSONValue {
-    var object = JSONObject()
-    object["type"] = .string(type)
-    object["status"] = .string(isTrue ? "True" : "False")
-    if !reason.isEmpty { object["reason"] = .string(reason) }
-    if !message.isEmpty { object["message"] = .string(message) }
-    if let since { object["lastTransitionTime"] = .string(since.rfc3339) }
-    return .object(object)
+  fileprivate var view: AnyKind.Condition {
+    var condition = AnyKind.Condition(type, isTrue ? "True" : "False", reason, message)
+    condition.lastTransitionTime = since
+    return condition
   }
 }
 
 extension PodStatus.ContainerStatus {
-  fileprivate var json: JSONValue {
-    var object = JSONObject()
-    object["name"] = .string(name)
-    object["ready"] = .bool(isReady)
-    object["started"] = .bool(isStarted)
-    object["restartCount"] = .number(JSONNumber(Int64(restartCount)))
-    object["image"] = .string(image)
-    object["imageID"] = .string(imageID)
-    if !imagePaths.isEmpty {
-      var entries: [JSONValue] = imagePaths.map { ["name": "image", "mountPath": .string($0)] }
-      if !imageHealthCheck.isEmpty {
-        entries.append(["name": "healthcheck", "mountPath": .string(imageHealthCheck)])
-      }
-      object["volumeMounts"] = .array(entries)
+  fileprivate var view: CoreV1.ContainerStatus {
+    var status = CoreV1.ContainerStatus.empty
+    (status.name, status.ready, status.started) = (name, isReady, isStarted)
+    (status.restartCount, status.image, status.imageID) = (Int64(restartCount), image, imageID)
+    var mounts = imagePaths.map { ("image", $0) }
+    if !mounts.isEmpty, !imageHealthCheck.isEmpty {
+      mounts.append(("healthcheck", imageHealthCheck))
     }
-    object["allocatedResources"] = allocated?.resourceList
-    if let resources {
-      var lists = JSONObject()
-      lists["limits"] = resources.limits.resourceList
-      lists["requests"] = resources.requests.resourceList
-      object["resources"] = .object(lists)
+    status.volumeMounts = mounts.map { mount in .init { ($0.name, $0.mountPath) = mount } }
+    status.allocatedResources = allocated?.resourceList ?? .empty
+    status.resources = resources.map { own in
+      .init { ($0.limits, $0.requests) = (own.limits.resourceList, own.requests.resourceList) }
     }
-    if !containerID.isEmpty { object["containerID"] = .string(containerID) }
+    status.containerID = containerID
     switch state {
     case .waiting(let reason, let message):
-      var waiting = JSONObject()
-      if !reason.isEmpty { waiting["reason"] = .string(reason) }
-      if !message.isEmpty { waiting["message"] = .string(message) }
-      object["state"] = ["waiting": .object(waiting)]
-    case .running(let since):
-      object["state"] = ["running": ["startedAt": .string(since.rfc3339)]]
-    case .terminated(let exit):
-      object["state"] = ["terminated": exit.json]
+      status.state.waiting = .init { ($0.reason, $0.message) = (reason, message) }
+    case .running(let since): status.state.running = .init { $0.startedAt = since }
+    case .terminated(let exit): status.state.terminated = exit.view
     case .neverStarted:
       // The kubelet's status for a pod that is deleted before its containers start.
-      object["state"] = [
-        "terminated": [
-          "exitCode": 137, "reason": .string(ContainerExit.Reason.unknown.rawValue),
-          "message": "The container could not be located when the pod was terminated",
-        ]
-      ]
+      status.state.terminated = .init {
+        ($0.exitCode, $0.reason) = (137, ContainerExit.Reason.unknown.rawValue)
+        $0.message = "The container could not be located when the pod was terminated"
+      }
     }
-    object["lastState"] = lastExit.map { ["terminated": $0.json] } ?? [:]
-    return .object(object)
+    status.lastState = .init { $0.terminated = lastExit?.view }
+    return status
   }
 }
 
 extension ResourceLimits {
-  /// The limits as a core/v1 ResourceList, or nil if it would be empty.
-  fileprivate var resourceList: JSONValue? {
-    var list = JSONObject()
-    list["cpu"] = cpuMillicores.map { .string("\(Quantity(milli: $0))") }
+  fileprivate var resourceList: ResourceList {
+    var list = ResourceList.empty
+    list["cpu"] = cpuMillicores.map { Quantity(milli: $0) }
     list["memory"] = memoryBytes.map { bytes in
       let isDecimal = bytes % 1000 == 0 && bytes % (1 << 20) != 0
-      return .string("\(Quantity(bytes, format: isDecimal ? .decimalSI : .binarySI))")
+      return Quantity(bytes, format: isDecimal ? .decimalSI : .binarySI)
     }
-    return list.isEmpty ? nil : .object(list)
+    return list
   }
 }
 
 extension ContainerExit {
-  fileprivate var json: JSONValue {
-    var object = JSONObject()
-    object["exitCode"] = .number(JSONNumber(Int64(code)))
-    if signal != 0 { object["signal"] = .number(JSONNumber(Int64(signal))) }
-    object["reason"] = .string(reason.rawValue)
-    if !message.isEmpty { object["message"] = .string(message) }
-    object["startedAt"] = .string(startedAt.rfc3339)
-    object["finishedAt"] = .string(finishedAt.rfc3339)
-    return .object(object)
+  fileprivate var view: CoreV1.ContainerStateTerminated {
+    CoreV1.ContainerStateTerminated {
+      ($0.exitCode, $0.signal) = (Int64(code), Int64(signal))
+      ($0.reason, $0.message) = (reason.rawValue, message)
+      ($0.startedAt, $0.finishedAt) = (startedAt, finishedAt)
+    }
   }
 }
