@@ -1,5 +1,6 @@
 import Base
 import JSON
+import Objects
 import Testing
 
 @testable import NodeAgentCore
@@ -15,7 +16,7 @@ import Testing
       "metadata": ["annotations": ["keelson.dev/signal-on-change": .string(annotation)]],
       "spec": ["containers": containers, "initContainers": sidecars],
     ]
-    return ChangeSignal.all(of: pod, configurationVolumes: ["map", "key"])
+    return ChangeSignal.all(of: CoreV1.Pod(value: pod), configurationVolumes: ["map", "key"])
   }
 
   @Test(

@@ -1,5 +1,6 @@
 import Base
 import JSON
+import Objects
 import Testing
 
 @testable import NodeAgentCore
@@ -8,7 +9,7 @@ import Testing
   @Test func `an unattached volume is reported every minute, with the name of its driver`() throws {
     let spec: JSONValue = ["csi": ["driver": "disks.example", "volumeHandle": "h"]]
     let request = try MountRequest(
-      PodReader(spec, path: "spec"), volume: "v", persistent: "pv", of: ["spec": [:]],
+      PodReader(spec, path: "spec"), volume: "v", persistent: "pv", of: .empty,
       name: PodName(namespace: "ns", name: "p", uid: "u"))
     var state = MountPrerequisite()
     let start = Instant(nanoseconds: 1)

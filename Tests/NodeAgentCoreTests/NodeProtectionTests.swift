@@ -1,5 +1,6 @@
 import Base
 import JSON
+import Objects
 import Testing
 
 @testable import NodeAgentCore
@@ -55,7 +56,8 @@ import Testing
     ])
     var security = try ContainerSecurity(container, pod: PodReader(spec, path: "spec"))
     try security.resolveAppArmor(
-      of: container, in: ["metadata": ["annotations": annotations], "spec": spec], on: modules)
+      of: CoreV1.Container(container),
+      in: CoreV1.Pod(value: ["metadata": ["annotations": annotations], "spec": spec]), on: modules)
     return security.appArmor
   }
 

@@ -32,12 +32,13 @@ import Testing
   }
 
   private func contents(_ pod: JSONValue, isRefresh: Bool = false) throws -> VolumeContents {
-    let volumes = try PodVolumeSet(pod, name: name)
+    let volumes = try PodVolumeSet(CoreV1.Pod(value: pod), name: name)
     let tokens = volumes.tokens.map { ($0, "\($0.account) \($0.expirationSeconds)") }
     return try volumes.contents(
       sources: sources.filter { volumes.sources.contains($0.key) },
       tokens: Dictionary(uniqueKeysWithValues: tokens),
-      fields: PodFieldResolver(pod: pod, uid: "u", decodingContext: PodDecodingContext()),
+      fields: PodFieldResolver(
+        pod: CoreV1.Pod(value: pod), uid: "u", decodingContext: PodDecodingContext()),
       isRefresh: isRefresh)
   }
 
@@ -140,7 +141,7 @@ import Testing
     func mount(_ value: String) throws -> VolumeMount? {
       let container = PodReader(pod["spec"]?["containers"]?[0], path: "c")
       var environment = VariableExpansion([EnvironmentVariable("A", value)])
-      return try PodVolumeSet(pod, name: name)
+      return try PodVolumeSet(CoreV1.Pod(value: pod), name: name)
         .mounts(of: container, environment: &environment).first
     }
     #expect(try mount("./b..c/")?.subPath == "a/b..c")

@@ -3,6 +3,7 @@ import EtcdAPI
 import Informers
 import JSON
 import NetworkModel
+import Objects
 
 /// Expands the wildcard in a new pod's Service links before the node stores the pod. The stored pod
 /// lists every Service, so its containers can restart without the store, and under any release.
@@ -14,7 +15,7 @@ extension AgentCore {
     // A hollow node starts no containers, and so needs no variables.
     guard !configuration.isHollow, var json = try? JSONValue(parsing: spec.value).object,
       json[ServiceLinks.member]?[ServiceLinks.wildcard] != nil,
-      let namespace = json["metadata"]?["namespace"]?.string
+      case let namespace = CoreV1.Pod(json).metadata.namespace, !namespace.isEmpty
     else {
       stopAwaitingServices(uid, &context)
       return setPendingSpec(uid, spec, &context)

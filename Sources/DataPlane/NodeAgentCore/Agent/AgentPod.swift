@@ -242,9 +242,9 @@ struct AgentPod: Sendable {
     } catch {
       throw .notJSON("\(error)")
     }
-    summary = PodSpecSummary(value)
-    if StaticPod.isStatic(uid) { manifest = value }
     let object = CoreV1.Pod(value: value)
+    summary = PodSpecSummary(object)
+    if StaticPod.isStatic(uid) { manifest = value }
     let requested = PodRequirements(object.spec)
     // A pod that is resized before it has started must be admitted again.
     if desiredState == nil, requested.requests != requirements.requests { admittedAt = nil }
@@ -253,9 +253,9 @@ struct AgentPod: Sendable {
     nodeLabels = value["node"]?["labels"]?.object.map { StringMap($0).dictionary }
     runtime = startedRuntime ?? decodingContext.runtime
     if startedRuntime == nil, !decodingContext.isHollow {
-      runtime = RuntimeClass.chosen(by: value) ?? runtime
+      runtime = RuntimeClass.chosen(by: object) ?? runtime
       if runtime == .process, decodingContext.runtime == .containers {
-        try RuntimeClass.checkImages(ofHostProcess: value)
+        try RuntimeClass.checkImages(ofHostProcess: object)
       }
     }
     var decodingContext = decodingContext
@@ -268,7 +268,7 @@ struct AgentPod: Sendable {
     if runtime == .process {
       // Only the host's administrator can write a static pod.
       if !decodingContext.isHollow, !StaticPod.isStatic(uid) {
-        try RuntimeClass.checkHostProcess(value, for: decodingContext)
+        try RuntimeClass.checkHostProcess(object, for: decodingContext)
       }
       for container in (pendingDesiredState ?? desiredState)?.containers ?? [] {
         decodingContext.startedEnvironments[container.spec.name] = container.spec.environment

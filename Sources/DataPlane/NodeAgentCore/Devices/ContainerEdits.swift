@@ -98,19 +98,18 @@ public struct ContainerEdits: Hashable, Sendable {
   }
 
   /// Collects the devices that a container gets with `ContainerControl.deviceVolumePrefix`.
-  init(deviceVolumesOf container: JSONValue, in pod: JSONValue) {
-    for mount in container["volumeMounts"]?.array ?? []
-    where mount["subPath"] == nil && mount["subPathExpr"] == nil {
-      guard let name = mount["name"]?.string?.removingPrefix(ContainerControl.deviceVolumePrefix),
+  init(deviceVolumesOf container: CoreV1.Container, in spec: CoreV1.PodSpec) {
+    for mount in container.volumeMounts
+    where mount.json["subPath"] == nil && mount.json["subPathExpr"] == nil {
+      guard let name = mount.name.removingPrefix(ContainerControl.deviceVolumePrefix),
         case let access = String(name.prefix { $0 != "-" }),
         ContainerControl.isDeviceAccess(access),
-        let volume = pod["spec"]?["volumes"]?.array?.first(where: { $0["name"] == mount["name"] }),
-        let source = volume["hostPath"]?["path"]?.string, (source + "/").hasPrefix(bytes: "/dev/"),
-        let target = mount["mountPath"]?.string
+        let source = spec.volumes.first(where: { $0.name == mount.name })?.hostPath?.path,
+        (source + "/").hasPrefix(bytes: "/dev/")
       else { continue }
       deviceNodes.append(
         DeviceNode(
-          path: target, hostPath: source, permissions: mount["readOnly"] == true ? "r" : access))
+          path: mount.mountPath, hostPath: source, permissions: mount.readOnly ? "r" : access))
     }
   }
 

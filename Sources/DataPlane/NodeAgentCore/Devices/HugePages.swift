@@ -18,10 +18,9 @@ public enum HugePages {
     return "\(pageBytes >> shift)\(unit)"
   }
 
-  /// Returns a container's limit in bytes for each page size.
-  static func limits(of container: PodReader) -> [Int64: Int64] {
-    let limits = CoreV1.Container(value: container.value).resources.limits
-    return limits.entries.reduce(into: [:]) { bySize, entry in
+  /// Returns the limit in bytes for each page size.
+  static func limits(in resources: CoreV1.ResourceRequirements) -> [Int64: Int64] {
+    resources.limits.entries.reduce(into: [:]) { bySize, entry in
       guard let size = entry.name.removingPrefix(prefix).flatMap({ Quantity($0) }),
         entry.quantity > .zero
       else { return }
@@ -30,9 +29,11 @@ public enum HugePages {
   }
 
   /// Returns the page size of an emptyDir with the medium `HugePages` or `HugePages-SIZE`.
-  static func pageBytes(ofMedium medium: PodReader, in spec: PodReader) throws(PodError) -> Int64 {
-    let containers = spec["initContainers"].elements + spec["containers"].elements
-    let requested = Set(containers.flatMap { limits(of: $0).keys })
+  static func pageBytes(ofMedium medium: PodReader, in spec: CoreV1.PodSpec) throws(PodError)
+    -> Int64
+  {
+    let requested = Set(
+      (spec.initContainers + spec.containers).flatMap { limits(in: $0.resources).keys })
     let text = try medium.requiredText()
     let size =
       text == "HugePages"

@@ -73,13 +73,12 @@ public struct ClaimUse: Hashable, Sendable {
 
   /// Returns the uses of all of the pod's claims, because each is prepared before any container
   /// starts.
-  static func all(of container: CoreV1.Container, in desired: JSONValue) throws(HostFailure)
+  static func all(of container: CoreV1.Container, in pod: CoreV1.Pod) throws(HostFailure)
     -> [ClaimUse]
   {
-    let pod = CoreV1.Pod(value: desired)
     let named = Dictionary(grouping: container.resources.claims, by: \.name)
     return try pod.spec.resourceClaims.map { entry throws(HostFailure) in
-      let json = desired["resourceClaims"]?[entry.name]
+      let json = pod.json["resourceClaims"]?[entry.name]
       guard let json, json["uid"] != nil else {
         throw HostFailure(
           json?["problem"]?.string ?? "waiting for the ResourceClaim of \"\(entry.name)\"")

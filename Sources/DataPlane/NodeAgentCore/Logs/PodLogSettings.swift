@@ -1,5 +1,6 @@
 public import Base
 import JSON
+import Objects
 
 /// The location and the limits of a pod's container logs. The node agent saves them in the pod
 /// directory, where the pod supervisor reads them.
@@ -52,15 +53,13 @@ extension PodLogSettings.Location {
   /// Returns nil if the Pod object has no name or namespace that can be part of a file name. A pod
   /// name that is too long for a file name is truncated.
   public init?(ofPod object: Bytes, uid: String, in root: String, owner: String) {
-    guard case .success(let value) = Result(catching: { try JSONValue(parsing: object) }),
-      let name = value["metadata"]?["name"]?.string
-    else { return nil }
-    let namespace = value["metadata"]?["namespace"]?.string ?? "default"
+    let metadata = CoreV1.Pod(value: try? JSONValue(parsing: object)).metadata
+    let (name, namespace) = (metadata.name, metadata.namespaceOrDefault)
     let bytesLeft = PodLogSettings.nameBytesMax - "\(namespace)__\(uid)".utf8.count
     let isPrintable = (name + namespace).utf8.allSatisfy {
       (0x21...0x7E).contains($0) && $0 != UInt8(ascii: "/")
     }
-    guard isPrintable, bytesLeft > 0 else { return nil }
+    guard !name.isEmpty, isPrintable, bytesLeft > 0 else { return nil }
     self.init(
       directory: "\(root)/\(namespace)_\(name.prefix(bytesLeft))_\(uid)", owner: owner,
       linkPrefix: String("\(name)_\(namespace)_".prefix(Self.linkStemBytesMax)))

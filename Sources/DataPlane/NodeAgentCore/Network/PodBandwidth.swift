@@ -15,9 +15,9 @@ public struct PodBandwidth: Hashable, Sendable {
 
   public init() {}
 
-  init(annotations: JSONValue?) {
+  init(annotations: StringMap) {
     for direction in Self.directions {
-      values[direction] = annotations?[Self.annotation(direction)]?.string
+      values[direction] = annotations[Self.annotation(direction)]
     }
   }
 

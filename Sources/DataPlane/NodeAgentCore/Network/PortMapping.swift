@@ -1,4 +1,5 @@
 import JSON
+import Objects
 
 /// A node port that is forwarded to a pod's port (core/v1 ContainerPort with a `hostPort`).
 public struct PortMapping: Hashable, Sendable {
@@ -27,11 +28,9 @@ public struct PortMapping: Hashable, Sendable {
 extension PortMapping {
   /// Reads the host ports of regular containers and sidecars, which the scheduler has reserved.
   static func all(in spec: PodReader) throws(PodError) -> [PortMapping] {
-    var containers = try spec["containers"].list()
-    for container in try spec["initContainers"].list()
-    where try container["restartPolicy"].text() == "Always" {
-      containers.append(container)
-    }
+    let containers =
+      try spec["containers"].list()
+      + spec["initContainers"].list().filter { CoreV1.Container($0).isSidecar }
     var mappings: [PortMapping] = []
     for container in containers {
       for port in try container["ports"].list() where try port["hostPort"].count() ?? 0 > 0 {

@@ -1,5 +1,4 @@
 public import Base
-import JSON
 import Objects
 
 /// A pod's request for an address in a private subnet. Such a subnet connects only the pods of one
@@ -19,8 +18,8 @@ public struct PrivateAddress: Hashable, Sendable {
       subnet.podAddresses(after: nil).lazy.filter { !reserved.contains($0) }.prefix(1024))
   }
 
-  static func all(in annotations: JSONValue?) throws(PodError) -> [PrivateAddress] {
-    func entries(_ key: String) -> [Substring] { annotations?[key]?.string?.split(byte: " ") ?? [] }
+  static func all(in annotations: StringMap) throws(PodError) -> [PrivateAddress] {
+    func entries(_ key: String) -> [Substring] { annotations[key]?.split(byte: " ") ?? [] }
     let reserved = Set(
       entries(ContainerControl.reservedAddressesAnnotation).compactMap { IPAddress(String($0)) })
     var all: [PrivateAddress] = []

@@ -18,12 +18,11 @@ public struct ContainerOptions: Hashable, Sendable {
 
   public init() {}
 
-  init(of pod: JSONValue) throws(PodError) {
-    let metadata = CoreV1.Pod(value: pod).metadata
-    layerName = try Self.name(ContainerControl.keepFilesAnnotation, in: pod)
-    sharedName = try Self.name(ContainerControl.sharedNameAnnotation, in: pod)
+  init(of metadata: MetaV1.ObjectMeta) throws(PodError) {
+    layerName = try Self.name(ContainerControl.keepFilesAnnotation, in: metadata)
+    sharedName = try Self.name(ContainerControl.sharedNameAnnotation, in: metadata)
     for kind in ContainerControl.Namespace.allCases {
-      joined[kind] = try Self.name(kind.annotation, in: pod)
+      joined[kind] = try Self.name(kind.annotation, in: metadata)
     }
     groupNames = (metadata.annotations[ContainerControl.groupsAnnotation] ?? "")
       .split(byte: ",").map(String.init)
@@ -37,12 +36,13 @@ public struct ContainerOptions: Hashable, Sendable {
   /// Returns the names of the layers that must be kept while the pod exists.
   public static func layerNames(of pod: JSONValue) -> [String] {
     [ContainerControl.keepFilesAnnotation, ContainerControl.reserveFilesAnnotation].compactMap {
-      try? name($0, in: pod)
+      try? name($0, in: CoreV1.Pod(value: pod).metadata)
     }
   }
 
-  private static func name(_ annotation: String, in pod: JSONValue) throws(PodError) -> String? {
-    let metadata = CoreV1.Pod(value: pod).metadata
+  private static func name(_ annotation: String, in metadata: MetaV1.ObjectMeta) throws(PodError)
+    -> String?
+  {
     guard let name = metadata.annotations[annotation] else { return nil }
     let allowed = "abcdefghijklmnopqrstuvwxyz0123456789-".utf8
     guard (1...63).contains(name.utf8.count), name.utf8.allSatisfy(allowed.contains) else {

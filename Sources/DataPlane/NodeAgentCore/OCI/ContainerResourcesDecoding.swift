@@ -28,7 +28,7 @@ extension PodResources {
   init(_ spec: PodReader) throws(PodError) {
     let containers = try ContainersInStartOrder(spec)
     let podLevel = try ContainerResources(spec)
-    if !HugePages.limits(of: spec).isEmpty {
+    if !HugePages.limits(in: CoreV1.PodSpec(spec).resources ?? .empty).isEmpty {
       throw .unsupported(fields: ["huge pages in spec.resources; set them in the containers"])
     }
     let overhead = try spec["overhead"].amounts()

@@ -51,28 +51,27 @@ extension ContainerSecurity {
     seccomp = try effectiveField("seccompProfile").profile()
     appArmor = try effectiveField("appArmorProfile").profile()
     // These types request an unconfined container, which needs no label.
-    let seLinux = effectiveField("seLinuxOptions").value
-    hasSELinuxOptions =
-      seLinux.object?.isEmpty == false
-      && !["spc_t", "unconfined_t"].contains(seLinux["type"]?.string ?? "")
+    let seLinux = CoreV1.SELinuxOptions(effectiveField("seLinuxOptions"))
+    hasSELinuxOptions = !seLinux.isEmpty && !["spc_t", "unconfined_t"].contains(seLinux.type)
   }
 
   /// Chooses the AppArmor profile by name, so that pod supervisors of earlier releases apply it
   /// too. Throws if the host cannot enforce it: a failed start would look like a crash.
   mutating func resolveAppArmor(
-    of container: PodReader, in pod: JSONValue, on modules: SecurityModules
+    of container: CoreV1.Container, in pod: CoreV1.Pod, on modules: SecurityModules
   ) throws(PodError) {
     // Admission copies the annotation to the field, but not for static pods or for pods that an
     // earlier release stored.
     let annotated = AppArmorAnnotation.profile(
-      of: container.value, in: pod["metadata"]?["annotations"])
-    if appArmor == .unconfined, !isPrivileged || annotated?["type"] == "Localhost" {
+      of: container.value, in: pod.metadata.annotations.value)
+    if appArmor == .unconfined,
+      !isPrivileged || CoreV1.AppArmorProfile(value: annotated).type == "Localhost"
+    {
       appArmor = try PodReader(annotated, path: "metadata.annotations").profile()
     }
-    let fields = [container.value, pod["spec"] ?? .null].map {
-      $0["securityContext"]?["appArmorProfile"]
-    }
-    let isSpecified = (fields + [annotated]).contains { $0?.object != nil }
+    let field =
+      container.securityContext?.appArmorProfile ?? pod.spec.securityContext?.appArmorProfile
+    let isSpecified = field != nil || annotated != nil
     // Image builds need mounts, which the default profile denies. They run in a user namespace.
     let isExempt = isPrivileged || seccomp == .localhost(SeccompProfile.buildsName)
     if !isSpecified, !isExempt, modules.hasDefaultProfile { appArmor = .runtimeDefault }

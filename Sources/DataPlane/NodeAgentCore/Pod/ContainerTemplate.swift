@@ -39,7 +39,7 @@ struct ContainerTemplate: Sendable {
     }
   }
 
-  var container: CoreV1.Container { CoreV1.Container(value: reader.value) }
+  var container: CoreV1.Container { CoreV1.Container(reader) }
 
   /// The files from which the container's variables are read.
   var environmentFiles: [VolumeEnvironmentFile] {
@@ -68,7 +68,7 @@ struct ContainerTemplate: Sendable {
   ) throws(PodError) -> ContainerSpec {
     try ContainerFields.check(container: reader)
     let fields = setup.fieldResolver(for: decodingContext)
-    var expansion = try fields.environment(of: reader, over: ServiceVariables.of(fields.pod))
+    var expansion = try fields.environment(of: reader, over: ServiceVariables.of(fields.pod.value))
     _ = try reader.probeCommands(containerCount: fields.containerCount)
     let fromImage = [image.user, image.workingDirectory, image.stopSignal]
     for text in [fromImage, image.environment, image.entrypoint, image.command, image.volumes]
@@ -79,20 +79,20 @@ struct ContainerTemplate: Sendable {
     var image = image
     // `runAsUser` accepts no names. It still overrides this annotation, and `runAsNonRoot` still
     // applies.
-    image.user = fields.object.metadata.annotations[Self.userAnnotation] ?? image.user
-    var oci = try container(image: image, pod: PodReader(fields.pod["spec"], path: "spec"))
+    image.user = fields.pod.metadata.annotations[Self.userAnnotation] ?? image.user
+    var oci = try ociContainer(image: image, pod: fields.pod.specReader)
     oci.runtime = try decodingContext.runtimeHandlers.program(
       of: RuntimeClass.handler(of: fields.pod))
     oci.mounts = try setup.volumes.mounts(of: reader, environment: &expansion)
     oci.blockDevices = try setup.volumes.devices(of: reader)
-    (oci.edits, oci.hugePages) = (edits, HugePages.limits(of: reader))
-    oci.edits.append(ContainerEdits(deviceVolumesOf: reader.value, in: fields.pod))
-    oci.options = try ContainerOptions(of: fields.pod)
+    (oci.edits, oci.hugePages) = (edits, HugePages.limits(in: container.resources))
+    oci.edits.append(ContainerEdits(deviceVolumesOf: container, in: fields.pod.spec))
+    oci.options = try ContainerOptions(of: fields.pod.metadata)
     // Persistent files would bypass the pod's storage limit, and be owned by the IDs of one user
     // namespace.
     if setup.storage.hasTotalLimit || !setup.sandbox.usesHostUsers { oci.options.layerName = nil }
     try oci.security.resolveAppArmor(
-      of: reader, in: fields.pod, on: decodingContext.securityModules)
+      of: container, in: fields.pod, on: decodingContext.securityModules)
 
     var defaults = [EnvironmentVariable("PATH", Self.searchPath)]
     let hostname = setup.sandbox.hostname
@@ -131,7 +131,7 @@ struct ContainerTemplate: Sendable {
     return arguments
   }
 
-  private func container(image: LocalImage, pod: PodReader) throws(PodError) -> OCIContainer {
+  private func ociContainer(image: LocalImage, pod: PodReader) throws(PodError) -> OCIContainer {
     var oci = OCIContainer(imageName: imageName, image: image)
     oci.security = try ContainerSecurity(reader, pod: pod)
     if let violation = oci.security.nonRootViolation(imageUser: image.user) {

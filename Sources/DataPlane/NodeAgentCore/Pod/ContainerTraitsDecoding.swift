@@ -123,9 +123,8 @@ extension PodReader {
     let portValue = self["port"].ifPresent?.value
     var number = portValue?.int64 ?? portValue?.string.flatMap { Int64($0) }
     if number == nil, let name = portValue?.string {
-      number =
-        CoreV1.Container(value: container.value).ports.first { $0.name == name && !name.isEmpty }?
-        .containerPort
+      let ports = CoreV1.Container(container).ports
+      number = ports.first { $0.name == name && !name.isEmpty }?.containerPort
     }
     guard let number, (1...65_535).contains(number) else {
       throw self["port"].expected("a number from 1 to 65535, or the name of a container port")

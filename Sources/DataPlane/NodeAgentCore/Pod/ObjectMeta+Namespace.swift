@@ -1,6 +1,6 @@
-import Objects
+public import Objects
 
 extension MetaV1.ObjectMeta {
   /// The namespace, which a static pod's manifest may omit.
-  var namespaceOrDefault: String { namespace.isEmpty ? "default" : namespace }
+  public var namespaceOrDefault: String { namespace.isEmpty ? "default" : namespace }
 }

@@ -72,17 +72,15 @@ extension Pod {
     _ value: JSONValue, uid key: String,
     for decodingContext: PodDecodingContext = PodDecodingContext()
   ) throws(PodError) {
-    let metadata = PodReader(value["metadata"], path: "metadata")
-    let spec = PodReader(value["spec"], path: "spec")
+    let pod = CoreV1.Pod(value: value)
+    let (metadata, spec) = (PodReader(value)["metadata"], pod.specReader)
     let uid = try metadata["uid"].text() ?? key
     guard uid == key else { throw .uidMismatch(key: key, object: uid) }
     var containers = ContainerListDecoder(
-      resolver: PodFieldResolver(pod: value, uid: uid, decodingContext: decodingContext))
+      resolver: PodFieldResolver(pod: pod, uid: uid, decodingContext: decodingContext))
     let initSpecs = try containers.decode(
-      try spec["initContainers"].list(atMost: Self.containersMax).filter { reader in
-        !decodingContext.wasSkipped(
-          initContainer: CoreV1.Container(value: reader.value).name,
-          of: CoreV1.Pod(value: value).spec)
+      try spec["initContainers"].list(atMost: Self.containersMax).filter {
+        !decodingContext.wasSkipped(initContainer: CoreV1.Container($0).name, of: pod.spec)
       }, areInitContainers: true)
     let main = try containers.decode(
       try spec["containers"].list(atMost: Self.containersMax), areInitContainers: false)
@@ -104,7 +102,7 @@ extension Pod {
     traits = containers.traits
     oomOverride = Self.oomOverride(spec, runtime: decodingContext.runtime)
     pidsMax = decodingContext.podPIDsMax
-    let stop = value["metadata"]?["annotations"]?[ContainerControl.stopAnnotation]?.string
+    let stop = pod.metadata.annotations[ContainerControl.stopAnnotation]
     stopGraceSeconds = stop.flatMap { UInt32($0) }.map { Int($0) }
     activeDeadlineSeconds = try decodingContext.decodeOrSkip(
       isStarted: decodingContext.isAdopted, otherwise: nil
@@ -113,23 +111,21 @@ extension Pod {
     }
     if decodingContext.runtime == .containers {
       setup = try PodSetup(
-        decodingContext.isHollow ? PodSetup.strippedForHollowNode(value) : value, name: apiName,
+        decodingContext.isHollow ? PodSetup.strippedForHollowNode(pod) : pod, name: apiName,
         clusterDomain: decodingContext.clusterDomain)
     }
     guard setup == nil, !decodingContext.isHollow, !decodingContext.isAdopted else { return }
-    if RuntimeClass.chosen(by: value) == .containers {
+    if RuntimeClass.chosen(by: pod) == .containers {
       throw .unsupported(fields: ["spec.runtimeClassName"])
     }
-    let unsupported = ProcessFields.unsupported(in: value["spec"])
+    let unsupported = ProcessFields.unsupported(in: pod.spec)
     if !unsupported.isEmpty { throw .unsupported(fields: unsupported) }
   }
 
   private static func oomOverride(_ spec: PodReader, runtime: RuntimeClass) -> PodResources
     .QoSClass?
   {
-    if CoreV1.PodSpec(value: spec.value).priorityClassName == "system-node-critical" {
-      return .guaranteed
-    }
+    if CoreV1.PodSpec(spec).priorityClassName == "system-node-critical" { return .guaranteed }
     guard runtime == .process,
       case .success(let resources) = Result(catching: { try PodResources(spec) })
     else { return nil }
@@ -167,8 +163,7 @@ struct PodSpecSummary: Equatable, Sendable {
 
   init() {}
 
-  init(_ value: JSONValue) {
-    let pod = CoreV1.Pod(value: value)
+  init(_ pod: CoreV1.Pod) {
     name = pod.metadata.name
     namespace = pod.metadata.namespace
     isDeleted = pod.metadata.deletionTimestamp != nil
@@ -196,7 +191,7 @@ private struct ContainerListDecoder {
       let isProcess = resolver.decodingContext.runtime == .process
       let spec =
         try isProcess ? ContainerSpec(reader, resolver: resolver) : ContainerSpec(namedBy: reader)
-      let container = CoreV1.Container(value: reader.value)
+      let container = CoreV1.Container(reader)
       var fallback = ContainerTraits()
       fallback.image = container.image
       let isStarted = resolver.decodingContext.startedEnvironments[spec.name] != nil
@@ -213,7 +208,7 @@ private struct ContainerListDecoder {
       containerTraits.restartPolicy = policy.flatMap(Pod.RestartPolicy.init)
       containerTraits.restartRules = container.restartPolicyRules
       containerTraits.isAwaitedByClient =
-        container.stdinOnce && ["", "Always"].contains(resolver.object.spec.restartPolicy)
+        container.stdinOnce && ["", "Always"].contains(resolver.pod.spec.restartPolicy)
       try add(containerTraits, named: spec.name, by: reader)
       specs.append(spec)
     }
@@ -226,7 +221,7 @@ private struct ContainerListDecoder {
     try readers.map { reader throws(PodError) in
       let spec = try ContainerSpec(namedBy: reader)
       var containerTraits = ContainerTraits()
-      containerTraits.image = CoreV1.Container(value: reader.value).image
+      containerTraits.image = CoreV1.Container(reader).image
       containerTraits.isOCIContainer = true
       try add(containerTraits, named: spec.name, by: reader)
       return spec

@@ -6,26 +6,20 @@ import Objects
 /// node information, ConfigMaps and Secrets (core/v1 EnvVarSource; the kubelet's
 /// makeEnvironmentVariables).
 struct PodFieldResolver {
-  let pod: JSONValue
+  let pod: CoreV1.Pod
   let uid: String
   let decodingContext: PodDecodingContext
 
-  var object: CoreV1.Pod { CoreV1.Pod(value: pod) }
-  var containerCount: Int { object.spec.allContainers.count }
-
-  /// Returns whether the value of any variable comes from another object or field.
-  private func hasReferences(_ reader: PodReader) -> Bool {
-    let container = CoreV1.Container(value: reader.value)
-    return !container.envFrom.isEmpty || container.env.contains { $0.valueFrom != nil }
-  }
+  var containerCount: Int { pod.spec.allContainers.count }
 
   /// Returns `base` followed by the container's variables, which may refer to it and override it. A
   /// host process keeps the variables of its first start, even if their sources change.
   func environment(of container: PodReader, over base: [EnvironmentVariable] = []) throws(PodError)
     -> VariableExpansion
   {
-    if hasReferences(container), let name = container.value["name"]?.string,
-      let original = decodingContext.startedEnvironments[name]
+    let declared = CoreV1.Container(container)
+    if let original = decodingContext.startedEnvironments[declared.name],
+      !declared.envFrom.isEmpty || declared.env.contains(where: { $0.valueFrom != nil })
     {
       return VariableExpansion(original)
     }
@@ -67,7 +61,7 @@ struct PodFieldResolver {
       guard let reader = source[name].ifPresent else { continue }
       return try entry(reader, of: kind)
     }
-    if let selector = CoreV1.EnvVarSource(value: source.value).fileKeyRef,
+    if let selector = CoreV1.EnvVarSource(source).fileKeyRef,
       let files = decodingContext.files
     {
       let file = VolumeEnvironmentFile(selector)
@@ -78,17 +72,13 @@ struct PodFieldResolver {
           + (files[file] == nil ? "does not exist" : "has no key \"\(selector.key)\""))
     }
     if decodingContext.isHollow || decodingContext.isAdopted { return nil }
-    let field = reference(in: source)
+    let field = source.memberNames.first
     throw .unsupported(fields: [source.path + (field.map { "." + $0 } ?? "")])
-  }
-
-  private func reference(in source: PodReader) -> String? {
-    source.value.object?.members.first { !$0.value.isNull }?.name
   }
 
   // MARK: - ConfigMaps and Secrets
 
-  private var namespace: String { object.metadata.namespaceOrDefault }
+  private var namespace: String { pod.metadata.namespaceOrDefault }
 
   /// Returns an object's data. Returns nil if the object is optional and missing, has not been read
   /// yet, or the node is hollow.
@@ -98,7 +88,7 @@ struct PodFieldResolver {
     if let key = PodSources.key(kind, name, in: namespace), let values = sources[key] {
       return values
     }
-    if reader.value["optional"]?.bool == true { return nil }
+    if CoreV1.ConfigMapEnvSource(reader).optional == true { return nil }
     throw .unavailable("\(kind == .secret ? "secret" : "configmap") \"\(name)\" not found")
   }
 
@@ -109,7 +99,7 @@ struct PodFieldResolver {
     let keyDescription =
       "key \(entry) in \(kind == .secret ? "Secret" : "ConfigMap") \(namespace)/\(name)"
     guard let value = values[entry] else {
-      if reader.value["optional"]?.bool == true { return nil }
+      if CoreV1.ConfigMapKeySelector(reader).optional == true { return nil }
       throw .unavailable("couldn't find " + keyDescription)
     }
     guard value.utf8 != nil, let text = Self.text(value) else {
@@ -158,13 +148,13 @@ struct PodFieldResolver {
   /// Returns a downward API field (the kubelet's podFieldSelectorRuntimeValue), or nil for an
   /// unsupported path.
   func field(_ path: String) -> String? {
-    let metadata = object.metadata
+    let metadata = pod.metadata
     switch path {
     case "metadata.name": return metadata.name
     case "metadata.namespace": return namespace
     case "metadata.uid": return uid
     case "spec.nodeName": return decodingContext.node
-    case "spec.serviceAccountName": return object.spec.serviceAccountName
+    case "spec.serviceAccountName": return pod.spec.serviceAccountName
     case "status.hostIP": return decodingContext.addresses.host.first ?? ""
     case "status.hostIPs": return decodingContext.addresses.host.joined(separator: ",")
     case "status.podIP": return decodingContext.addresses.pod.first ?? ""
@@ -188,14 +178,13 @@ struct PodFieldResolver {
   ) throws(PodError) -> String? {
     let path = try reader["resource"].requiredText()
     let name = try reader["containerName"].text() ?? ""
-    let all = object.spec.containers + object.spec.initContainers
-    let target =
-      name.isEmpty ? CoreV1.Container(value: container.value) : all.first { $0.name == name }
+    let all = pod.spec.containers + pod.spec.initContainers
+    let target = name.isEmpty ? CoreV1.Container(container) : all.first { $0.name == name }
     guard let target else {
       throw reader["containerName"].expected("the name of a container in the pod")
     }
     // The API server writes "0" if no divisor was specified.
-    let specified = Quantity(json: reader["divisor"].value) ?? Quantity(1)
+    let specified = CoreV1.ResourceFieldSelector(reader).divisor ?? Quantity(1)
     let divisor = specified > .zero ? specified : Quantity(1)
     let parts = path.split(byte: ".", maxSplits: 1).map(String.init)
     guard parts.count == 2, ["limits", "requests"].contains(parts[0]) else {
@@ -204,7 +193,7 @@ struct PodFieldResolver {
     let isLimit = parts[0] == "limits"
     let amounts = ResourceAmounts(isLimit ? target.resources.limits : target.resources.requests)
     // A container without a limit has that of its pod, or else that of the node.
-    let podLimits = object.spec.resources?.limits ?? .empty
+    let podLimits = pod.spec.resources?.limits ?? .empty
     switch parts[1] {
     case "cpu":
       let defaultLimit = podLimits["cpu"]?.milliValue ?? decodingContext.allocatable.cpuMilli

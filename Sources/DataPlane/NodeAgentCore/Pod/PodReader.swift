@@ -1,11 +1,22 @@
 public import JSON
 import Objects
 
-/// A reader for a part of a pod. Null counts as absent, as in Kubernetes.
+/// A reader that validates a part of a pod. Null counts as absent, as in Kubernetes.
+///
+/// Static pods do not pass the API server's validation, so a field can have the wrong type. A view
+/// reads such a field as empty, whereas a reader throws an error with the field's path.
 typealias PodReader = JSONReader<PodError>
 
 extension PodError: JSONReaderError {
   public init(path: String, expected: String) { self = .invalid(field: path, expected: expected) }
+}
+
+extension ObjectView {
+  init(_ reader: PodReader) { self.init(value: reader.value) }
+}
+
+extension CoreV1.Pod {
+  var specReader: PodReader { PodReader(json["spec"], path: "spec") }
 }
 
 extension PodReader {

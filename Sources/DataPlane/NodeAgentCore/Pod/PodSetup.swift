@@ -14,19 +14,19 @@ final class PodSetup: Sendable {
   let pullSecrets: [ObjectKey]
   /// Every ConfigMap and Secret that the pod reads.
   let sources: [ObjectKey]
-  private let podObject: JSONValue
+  private let pod: CoreV1.Pod
 
   static let containerLists = ["initContainers", "containers", "ephemeralContainers"]
 
-  init(_ podObject: JSONValue, name: PodName, clusterDomain: String) throws(PodError) {
-    let spec = PodReader(podObject["spec"], path: "spec")
+  init(_ pod: CoreV1.Pod, name: PodName, clusterDomain: String) throws(PodError) {
+    let spec = pod.specReader
     try ContainerFields.check(pod: spec)
-    self.podObject = podObject
+    self.pod = pod
     var sandbox = try SandboxSpec(spec, pod: name, clusterDomain: clusterDomain)
-    sandbox.bandwidth = PodBandwidth(annotations: podObject["metadata"]?["annotations"])
-    sandbox.privateAddresses = try PrivateAddress.all(in: podObject["metadata"]?["annotations"])
+    sandbox.bandwidth = PodBandwidth(annotations: pod.metadata.annotations)
+    sandbox.privateAddresses = try PrivateAddress.all(in: pod.metadata.annotations)
     self.sandbox = sandbox
-    volumes = try PodVolumeSet(podObject, name: name)
+    volumes = try PodVolumeSet(pod, name: name)
     storage = try EphemeralStorageLimits(spec)
     resources = try PodResources(spec)
     let share = try PodResourceShare(spec)
@@ -39,11 +39,9 @@ final class PodSetup: Sendable {
     self.templates = templates
     var seen: Set<ObjectKey> = []
     pullSecrets = try spec["imagePullSecrets"].list().compactMap {
-      PodSources.key(.secret, $0.value["name"]?.string ?? "", in: name.namespace)
+      PodSources.key(.secret, CoreV1.LocalObjectReference($0).name, in: name.namespace)
     }.filter { seen.insert($0).inserted }
-    sources =
-      PodSources.keys(of: .init(value: spec.value), in: name.namespace) + volumes.sources
-      + pullSecrets
+    sources = PodSources.keys(of: pod.spec, in: name.namespace) + volumes.sources + pullSecrets
   }
 
   /// Whether the pod reads only the default service account token and CA bundle from the cluster.
@@ -64,7 +62,7 @@ final class PodSetup: Sendable {
   /// Whether a driver or an NFS server has to release something when the pod ends.
   var dependsOnDrivers: Bool { !volumes.externalMounts.isEmpty || hasResourceClaims }
 
-  private var hasResourceClaims: Bool { !CoreV1.Pod(value: podObject).spec.resourceClaims.isEmpty }
+  private var hasResourceClaims: Bool { !pod.spec.resourceClaims.isEmpty }
 
   func needsDevices(_ template: ContainerTemplate) -> Bool {
     !template.deviceCounts.isEmpty || hasResourceClaims
@@ -72,37 +70,35 @@ final class PodSetup: Sendable {
 
   func deviceRequest(of template: ContainerTemplate) -> DeviceRequest? {
     guard needsDevices(template) else { return nil }
-    let precedingContainers = CoreV1.Pod(value: podObject).spec.initContainers.prefix {
-      $0.name != template.name
-    }
+    let precedingContainers = pod.spec.initContainers.prefix { $0.name != template.name }
     return DeviceRequest(
       container: template.name, counts: template.deviceCounts,
-      predecessors: Set(precedingContainers.filter { $0.restartPolicy != "Always" }.map(\.name)),
+      predecessors: Set(precedingContainers.filter { !$0.isSidecar }.map(\.name)),
       claims: Result { () throws(HostFailure) in
-        try ClaimUse.all(of: template.container, in: podObject)
+        try ClaimUse.all(of: template.container, in: pod)
       })
   }
 
   func fieldResolver(for decodingContext: PodDecodingContext) -> PodFieldResolver {
-    PodFieldResolver(pod: podObject, uid: sandbox.pod.uid, decodingContext: decodingContext)
+    PodFieldResolver(pod: pod, uid: sandbox.pod.uid, decodingContext: decodingContext)
   }
 
   /// Returns the pod with only the names and images of its containers, which is all that a hollow
   /// node uses.
-  static func strippedForHollowNode(_ podObject: JSONValue) -> JSONValue {
-    var spec = JSONObject()
+  static func strippedForHollowNode(_ pod: CoreV1.Pod) -> CoreV1.Pod {
+    var spec = CoreV1.PodSpec.empty
     for list in containerLists {
-      let containers = podObject["spec"]?[list]?.array?.map { container -> JSONValue in
+      let containers = pod.spec.json[list]?.array?.map { container -> JSONValue in
         ["name": container["name"] ?? .null, "image": container["image"] ?? .null]
       }
-      spec[list] = containers.map(JSONValue.array)
+      spec.json[list] = containers.map(JSONValue.array)
     }
-    return ["spec": .object(spec)]
+    return CoreV1.Pod { $0.spec = spec }
   }
 }
 
 extension PodSetup: Hashable {
-  static func == (left: PodSetup, right: PodSetup) -> Bool { left.podObject == right.podObject }
+  static func == (left: PodSetup, right: PodSetup) -> Bool { left.pod == right.pod }
 
-  func hash(into hasher: inout Hasher) { hasher.combine(podObject) }
+  func hash(into hasher: inout Hasher) { hasher.combine(pod.json) }
 }

@@ -37,16 +37,15 @@ enum ProcessFields {
   ]
 
   /// Returns the paths of the fields that host processes do not support, in order.
-  static func unsupported(in spec: JSONValue?) -> [String] {
-    guard let spec else { return [] }
+  static func unsupported(in spec: CoreV1.PodSpec) -> [String] {
     let tokens = tokenVolumes(spec)
     var fields: [String] = []
-    for member in spec.object?.members ?? [] where !podFields.contains(member.name) {
+    for member in spec.json.members where !podFields.contains(member.name) {
       let path = "spec.\(member.name)"
       switch member.name {
       case "volumes":
         for (index, volume) in (member.value.array ?? []).enumerated()
-        where !tokens.contains(volume["name"]?.string ?? "") {
+        where !tokens.contains(CoreV1.Volume(value: volume).name) {
           fields.append("\(path)[\(index)]")
         }
       case "securityContext": fields += security(member.value, path)
@@ -54,7 +53,7 @@ enum ProcessFields {
       }
     }
     for list in ["initContainers", "containers"] {
-      for (index, container) in (spec[list]?.array ?? []).enumerated() {
+      for (index, container) in (spec.json[list]?.array ?? []).enumerated() {
         fields += unsupported(inContainer: container, "spec.\(list)[\(index)]", tokens: tokens)
       }
     }
@@ -70,7 +69,7 @@ enum ProcessFields {
       switch member.name {
       case "volumeMounts":
         for (index, mount) in (member.value.array ?? []).enumerated()
-        where !tokens.contains(mount["name"]?.string ?? "") {
+        where !tokens.contains(CoreV1.VolumeMount(value: mount).name) {
           fields.append("\(path)[\(index)]")
         }
       case "securityContext": fields += security(member.value, path)
@@ -87,8 +86,8 @@ enum ProcessFields {
 
   /// Returns the token volumes that ServiceAccount admission adds to every pod. Rejecting them
   /// would reject all pods.
-  private static func tokenVolumes(_ spec: JSONValue) -> Set<String> {
-    let names = CoreV1.PodSpec(value: spec).volumes.filter { $0.projected != nil }.map(\.name)
+  private static func tokenVolumes(_ spec: CoreV1.PodSpec) -> Set<String> {
+    let names = spec.volumes.filter { $0.projected != nil }.map(\.name)
     return Set(names.filter { $0.hasPrefix("kube-api-access-") })
   }
 

@@ -10,11 +10,11 @@ public enum RuntimeClass: String, Sendable {
 
   /// The class that a pod selects with a RuntimeClass or with the image `none`; nil for the node's
   /// default.
-  static func chosen(by pod: JSONValue) -> RuntimeClass? {
+  static func chosen(by pod: CoreV1.Pod) -> RuntimeClass? {
     switch handler(of: pod) {
     case "process": return .process
     case "":
-      let images = CoreV1.Pod(value: pod).spec.containers.map(\.image)
+      let images = pod.spec.containers.map(\.image)
       return images.contains(where: isHostImage) ? .process : nil
     default: return .containers
     }
@@ -24,8 +24,8 @@ public enum RuntimeClass: String, Sendable {
 
   /// Throws if the image `none` of one container would make another one, such as an injected
   /// sidecar, run on the host instead of in its image.
-  static func checkImages(ofHostProcess pod: JSONValue) throws(PodError) {
-    let spec = CoreV1.Pod(value: pod).spec
+  static func checkImages(ofHostProcess pod: CoreV1.Pod) throws(PodError) {
+    let spec = pod.spec
     let images = spec.initContainers.map(\.image) + spec.containers.map(\.image)
     guard handler(of: pod).isEmpty, let image = images.first(where: { !isHostImage($0) }) else {
       return
@@ -37,18 +37,18 @@ public enum RuntimeClass: String, Sendable {
   }
 
   /// The handler of a pod's RuntimeClass; empty if it has none.
-  static func handler(of pod: JSONValue) -> String {
-    pod["runtimeHandler"]?.string ?? CoreV1.Pod(value: pod).spec.runtimeClassName ?? ""
+  static func handler(of pod: CoreV1.Pod) -> String {
+    pod.json["runtimeHandler"]?.string ?? pod.spec.runtimeClassName ?? ""
   }
 
   /// Throws if the node or the pod's namespace does not allow it to run as a host process.
-  static func checkHostProcess(_ pod: JSONValue, for decodingContext: PodDecodingContext)
+  static func checkHostProcess(_ pod: CoreV1.Pod, for decodingContext: PodDecodingContext)
     throws(PodError)
   {
     guard decodingContext.allowsHostProcesses else {
       throw .hostProcessForbidden(reason: "this node has --host-processes=off")
     }
-    if let level = pod["podSecurity"]?.string {
+    if let level = pod.json["podSecurity"]?.string {
       throw .hostProcessForbidden(reason: "its namespace enforces PodSecurity \"\(level)\"")
     }
   }

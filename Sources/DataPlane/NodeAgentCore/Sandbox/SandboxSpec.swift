@@ -1,5 +1,6 @@
 import DNS
 import JSON
+import Objects
 
 /// The fields of a pod's spec that define its sandbox: namespaces, host names and ports.
 public struct SandboxSpec: Hashable, Sendable {
@@ -40,12 +41,10 @@ public struct SandboxSpec: Hashable, Sendable {
     _ spec: PodReader, pod: PodName, clusterDomain: String = NetworkSettings().clusterDomain
   ) throws(PodError) {
     self.pod = pod
-    usesHostNetwork = spec["hostNetwork"].value == true
-    usesHostIPC = spec["hostIPC"].value == true
-    usesHostUsers = spec["hostUsers"].value != false
-    processes =
-      spec["hostPID"].value == true
-      ? .host : spec["shareProcessNamespace"].value == true ? .shared : .separate
+    let fields = CoreV1.PodSpec(spec)
+    (usesHostNetwork, usesHostIPC) = (fields.hostNetwork, fields.hostIPC)
+    usesHostUsers = fields.hostUsers ?? true
+    processes = fields.hostPID ? .host : fields.shareProcessNamespace == true ? .shared : .separate
     guard usesHostUsers || !(usesHostNetwork || usesHostIPC || processes == .host) else {
       throw .unsupported(fields: [spec.path + ".hostUsers"])
     }
@@ -56,10 +55,8 @@ public struct SandboxSpec: Hashable, Sendable {
       throw .unsupported(fields: [spec.path + ".dnsPolicy"])
     }
     dnsPolicy = policy
-    dns = try ResolverConfiguration(
-      spec["dnsConfig"])
-    let security = spec["securityContext"]
-    sysctls = try security["sysctls"].list().map(Sysctl.init)
+    dns = try ResolverConfiguration(spec["dnsConfig"])
+    sysctls = try spec["securityContext"]["sysctls"].list().map(Sysctl.init)
     guard !usesHostNetwork else { return }
     ports = try PortMapping.all(in: spec)
     try readNames(spec, clusterDomain: clusterDomain)
@@ -80,7 +77,7 @@ public struct SandboxSpec: Hashable, Sendable {
     guard let subdomain = try spec["subdomain"].text(), !subdomain.isEmpty else { return }
     let qualified = "\(hostname).\(subdomain).\(pod.namespace).svc.\(clusterDomain)"
     hostNames = [qualified, hostname]
-    guard spec["setHostnameAsFQDN"].value == true else { return }
+    guard CoreV1.PodSpec(spec).setHostnameAsFQDN == true else { return }
     guard qualified.utf8.count <= Self.hostnameBytesMax else {
       throw spec["setHostnameAsFQDN"].expected(
         "the pod's FQDN to have at most \(Self.hostnameBytesMax) characters, but it is "

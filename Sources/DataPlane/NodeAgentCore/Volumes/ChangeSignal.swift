@@ -23,8 +23,7 @@ public struct ChangeSignal: Hashable, Sendable {
   /// configuration.
   ///
   /// It never throws, because a mistake in an annotation must not stop a running pod.
-  static func all(of pod: JSONValue, configurationVolumes: Set<String>) -> [ChangeSignal] {
-    let pod = CoreV1.Pod(value: pod)
+  static func all(of pod: CoreV1.Pod, configurationVolumes: Set<String>) -> [ChangeSignal] {
     guard let text = pod.metadata.annotations[annotation] else { return [] }
     var mounted: [String: [String]] = [:]
     for container in pod.spec.initContainers + pod.spec.containers {

@@ -46,8 +46,7 @@ public struct EphemeralStorageLimits: Hashable, Sendable {
         guard let limit else { continue }
         let combined = limit.adding(runningTotal) ?? Quantity(.max)
         total = max(total ?? .zero, combined)
-        let isSidecar = container.value["restartPolicy"]?.string == "Always"
-        if list == "containers" || isSidecar { runningTotal = combined }
+        if list == "containers" || CoreV1.Container(container).isSidecar { runningTotal = combined }
       }
     }
   }

@@ -16,8 +16,8 @@ extension PodFieldResolver {
     }
     let reference = item["fieldRef"]
     switch try reference["fieldPath"].requiredText() {
-    case "metadata.labels": return Self.lines(object.metadata.labels)
-    case "metadata.annotations": return Self.lines(object.metadata.annotations)
+    case "metadata.labels": return Self.lines(pod.metadata.labels)
+    case "metadata.annotations": return Self.lines(pod.metadata.annotations)
     case let path:
       if let value = field(path) { return value }
       throw reference["fieldPath"].expected("a pod metadata field, such as metadata.name")

@@ -41,21 +41,20 @@ struct PodVolumeSet: Equatable, Sendable {
       }
     }
 
-    init(_ reader: PodReader, of pod: JSONValue, name podName: PodName) throws(PodError) {
+    init(_ reader: PodReader, of pod: CoreV1.Pod, name podName: PodName) throws(PodError) {
       name = try reader["name"].requiredText()
       // The name becomes a directory name, like a UID.
       guard Pod.isValidUID(name) else {
         throw reader["name"].expected("an RFC 1123 label")
       }
       source = try PodVolumeSource(reader, of: pod, name: podName)
-      let isEphemeral = reader["ephemeral"].isPresent
-      let named = reader.value["persistentVolumeClaim"]?["claimName"]?.string
-      claim = isEphemeral ? "\(podName.name)-\(name)" : named
+      let volume = CoreV1.Volume(reader)
+      let claimSource = volume.persistentVolumeClaim
+      claim = volume.ephemeral != nil ? "\(podName.name)-\(name)" : claimSource?.claimName
       switch source {
       case .projected, .image: isReadOnly = true
       case .external(let request) where request.isReadOnly: isReadOnly = true
-      case .fixed, .external, .pending:
-        isReadOnly = reader.value["persistentVolumeClaim"]?["readOnly"]?.bool == true
+      case .fixed, .external, .pending: isReadOnly = claimSource?.readOnly == true
       }
     }
   }
@@ -92,15 +91,15 @@ struct PodVolumeSet: Equatable, Sendable {
   /// The name of each volume's PersistentVolumeClaim, by volume name.
   var claimNames: [String: String] { volumes.reduce(into: [:]) { $0[$1.name] = $1.claim } }
 
-  init(_ pod: JSONValue, name: PodName) throws(PodError) {
-    let spec = PodReader(pod["spec"], path: "spec")
+  init(_ pod: CoreV1.Pod, name: PodName) throws(PodError) {
+    let spec = pod.specReader
     let readers = try spec["volumes"].list(atMost: Self.countMax)
     let names = try readers.map { reader throws(PodError) in try reader["name"].requiredText() }
     guard Set(names).count == names.count else {
       throw .invalid(field: "spec.volumes", expected: "unique volume names")
     }
-    let required = Self.mountedNames(spec.value, in: ["initContainers", "containers"])
-    let mounted = required.union(Self.mountedNames(spec.value, in: ["ephemeralContainers"]))
+    let required = Self.volumeNames(usedBy: pod.spec.initContainers + pod.spec.containers)
+    let mounted = Self.volumeNames(usedBy: pod.spec.allContainers)
     var volumes: [Volume] = []
     var unusable: [String: PodError] = [:]
     for (reader, volume) in zip(readers, names) where mounted.contains(volume) {
@@ -156,12 +155,8 @@ struct PodVolumeSet: Equatable, Sendable {
     return mounts
   }
 
-  private static func mountedNames(_ spec: JSONValue, in lists: [String]) -> Set<String> {
-    let containers = lists.flatMap { spec[$0]?.array ?? [] }
-    let mounts = containers.flatMap { container in
-      ["volumeMounts", "volumeDevices"].flatMap { container[$0]?.array ?? [] }
-    }
-    return Set(mounts.compactMap { $0["name"]?.string })
+  private static func volumeNames(usedBy containers: [CoreV1.Container]) -> Set<String> {
+    Set(containers.flatMap { $0.volumeMounts.map(\.name) + $0.volumeDevices.map(\.name) })
   }
 
   /// Returns the current desired contents of the volumes. A key that is missing from `sources`

@@ -13,7 +13,7 @@ enum PodVolumeSource: Hashable, Sendable {
   case pending(String)
 
   /// `pod` is the desired pod, to which the dispatcher has added the volumes of its claims.
-  init(_ volume: PodReader, of pod: JSONValue, name: PodName) throws(PodError) {
+  init(_ volume: PodReader, of pod: CoreV1.Pod, name: PodName) throws(PodError) {
     // Kubernetes treats a volume without a source as an emptyDir.
     let kind = volume.memberNames.first { $0 != "name" } ?? "emptyDir"
     let (source, volumeName) = (volume[kind], try volume["name"].requiredText())
@@ -31,32 +31,31 @@ enum PodVolumeSource: Hashable, Sendable {
     case "ephemeral":
       try self.init(claim: "\(name.name)-\(volumeName)", source, volume: volumeName, pod, name)
     case "configMap", "secret", "downwardAPI", "projected":
-      let spec = PodReader(pod["spec"], path: "spec")
-      self = .projected(try Projection.all(of: source, kind: kind, spec: spec, pod: name))
+      self = .projected(try Projection.all(of: source, kind: kind, spec: pod.specReader, pod: name))
     default: throw .unsupported(fields: [source.path])
     }
   }
 
   private static func emptyDir(
-    _ source: PodReader, of pod: JSONValue
+    _ source: PodReader, of pod: CoreV1.Pod
   ) throws(PodError) -> VolumeContents.Backing {
-    let spec = PodReader(pod["spec"], path: "spec")
     let sizeLimit = try EphemeralStorageLimits.limit("sizeLimit", of: source)?.value
     switch try source["medium"].text() ?? "" {
     case "": return .disk
     case "Memory":
       // Its files count toward the pod's memory, so its size must not exceed that limit.
-      let podLimit = try PodResources(spec).total.limits.memoryBytes
+      let podLimit = try PodResources(pod.specReader).total.limits.memoryBytes
       return .memory(bytesMax: [podLimit, sizeLimit].compactMap(\.self).min())
     case let medium where medium.hasPrefix(bytes: "HugePages"):
-      let size = try HugePages.pageBytes(ofMedium: source["medium"], in: spec)
+      let size = try HugePages.pageBytes(ofMedium: source["medium"], in: pod.spec)
       return .hugePages(pageBytes: size, bytesMax: sizeLimit)
     default: throw .unsupported(fields: [source.path + ".medium"])
     }
   }
 
   private init(
-    external spec: PodReader, volume: String, persistent: String?, _ pod: JSONValue, _ name: PodName
+    external spec: PodReader, volume: String, persistent: String?, _ pod: CoreV1.Pod,
+    _ name: PodName
   ) throws(PodError) {
     do throws(PodError) {
       self = .external(
@@ -67,9 +66,9 @@ enum PodVolumeSource: Hashable, Sendable {
   }
 
   private init(
-    claim claimName: String, _ source: PodReader, volume: String, _ pod: JSONValue, _ name: PodName
+    claim claimName: String, _ source: PodReader, volume: String, _ pod: CoreV1.Pod, _ name: PodName
   ) throws(PodError) {
-    let claim = PodReader(pod["claims"]?[claimName], path: "claims.\(claimName)")
+    let claim = PodReader(pod.json["claims"]?[claimName], path: "claims.\(claimName)")
     guard let persistent = try claim["volume"].text() else {
       self = .pending(
         try claim["problem"].text() ?? "persistentvolumeclaim \"\(claimName)\" is not bound")
@@ -84,8 +83,8 @@ enum PodVolumeSource: Hashable, Sendable {
     if spec["hostPath"].isPresent {
       self = .fixed(.host(try HostPath(spec["hostPath"])))
     } else if spec["local"].isPresent {
-      self = .fixed(
-        .host(try HostPath(local: spec, isReadOnly: source.value["readOnly"] == true, pod)))
+      let isReadOnly = CoreV1.PersistentVolumeClaimVolumeSource(source).readOnly
+      self = .fixed(.host(try HostPath(local: spec, isReadOnly: isReadOnly, pod)))
     } else {
       try self.init(external: spec, volume: volume, persistent: persistent, pod, name)
     }
@@ -116,16 +115,16 @@ extension HostPath {
   }
 
   /// Reads the spec of a `local` PersistentVolume.
-  fileprivate init(local spec: PodReader, isReadOnly: Bool, _ pod: JSONValue) throws(PodError) {
+  fileprivate init(local spec: PodReader, isReadOnly: Bool, _ pod: CoreV1.Pod) throws(PodError) {
     try self.init(spec["local"])
-    isBlockVolume = spec.value["volumeMode"] == "Block"
+    isBlockVolume = CoreV1.PersistentVolumeSpec(spec).volumeMode == "Block"
     kind = isBlockVolume ? .blockDevice : .directory
     guard !isBlockVolume else { return }
     fileSystem = FileSystem(
       type: try spec["local"]["fsType"].text() ?? "", options: try spec["mountOptions"].texts(),
       isReadOnly: isReadOnly)
     if !isReadOnly {
-      let context = PodReader(pod["spec"], path: "spec")["securityContext"]
+      let context = pod.specReader["securityContext"]
       groupChange = try context["fsGroupChangePolicy"].enumCase() ?? .always
     }
   }

@@ -49,7 +49,7 @@ private struct ProjectionDecoder {
     let items = try source["items"].list().map { item throws(PodError) in
       Projection.Item(key: try item["key"].requiredText(), fileInfo: try fileInfo(item))
     }
-    let isOptional = source.value["optional"]?.bool == true
+    let isOptional = CoreV1.ConfigMapProjection(source).optional == true
     return .entries(.init(source: key, isOptional: isOptional, items: items, mode: mode))
   }
 

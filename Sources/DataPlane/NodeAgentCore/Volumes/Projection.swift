@@ -41,7 +41,7 @@ enum Projection: Hashable, Sendable {
     switch self {
     case .entries(let entries): return try entries.files(sources[entries.source])
     case .downward(let fileInfo, let item, let field):
-      let path = item["fieldRef"]?["fieldPath"]?.string
+      let path = CoreV1.DownwardAPIVolumeFile(value: item).fieldRef?.fieldPath
       if let path, let bytes = cache[path] { return [(fileInfo, bytes)] }
       let bytes = Bytes(try fields.text(ofFile: PodReader(item, path: field)))
       if let path { cache[path] = bytes }

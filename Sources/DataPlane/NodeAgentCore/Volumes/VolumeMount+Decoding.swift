@@ -1,5 +1,6 @@
 import Base
 import JSON
+import Objects
 
 extension VolumeMount {
   /// core/v1 RecursiveReadOnlyMode.
@@ -16,7 +17,7 @@ extension VolumeMount {
     subPath = try Self.subPath(of: reader, environment: environment)
     propagation = try reader["mountPropagation"].enumCase() ?? .isolated
     let recursion: Recursion = try reader["recursiveReadOnly"].enumCase() ?? .disabled
-    if reader.value["readOnly"]?.bool == true {
+    if CoreV1.VolumeMount(reader).readOnly {
       access = recursion == .disabled ? .readOnly : .recursivelyReadOnly
     }
   }

@@ -22,21 +22,22 @@ public struct CSIVolume: Hashable, Sendable {
   private var groupPolicy: String?
 
   /// Reads `spec.csi` of a PersistentVolume. `pod` is the desired pod.
-  init(persistent source: PodReader, of pod: JSONValue, name: PodName) throws(PodError) {
+  init(persistent source: PodReader, of pod: CoreV1.Pod, name: PodName) throws(PodError) {
     id = CSIVolumeID(
       driver: try source["driver"].requiredText(), handle: try source["volumeHandle"].requiredText()
     )
-    attachment = id.attachmentName(node: CoreV1.Pod(value: pod).spec.nodeName)
+    attachment = id.attachmentName(node: pod.spec.nodeName)
     fileSystem = try source["fsType"].text() ?? ""
-    attributes = source.value["volumeAttributes"]?.object?.strings ?? [:]
-    stageSecret = Self.secret(source["nodeStageSecretRef"])
-    publishSecret = Self.secret(source["nodePublishSecretRef"])
-    expandSecret = Self.secret(source["nodeExpandSecretRef"])
+    let volume = CoreV1.CSIPersistentVolumeSource(source)
+    attributes = volume.volumeAttributes.dictionary
+    stageSecret = Self.secretKey(volume.nodeStageSecretRef)
+    publishSecret = Self.secretKey(volume.nodePublishSecretRef)
+    expandSecret = Self.secretKey(volume.nodeExpandSecretRef)
     try applyDriverSettings(of: pod, name: name)
   }
 
   /// Reads the `csi` member of one of a pod's volumes.
-  init(inline source: PodReader, named volume: String, of pod: JSONValue, name: PodName)
+  init(inline source: PodReader, named volume: String, of pod: CoreV1.Pod, name: PodName)
     throws(PodError)
   {
     id = CSIVolumeID(
@@ -44,20 +45,22 @@ public struct CSIVolume: Hashable, Sendable {
       handle: "csi-" + Hex.encode(SHA256.hash(name.uid + volume)))
     attachment = nil
     fileSystem = try source["fsType"].text() ?? ""
-    attributes = source.value["volumeAttributes"]?.object?.strings ?? [:]
-    publishSecret = Self.secret(source["nodePublishSecretRef"], in: name.namespace)
+    // These fields are the same as those of a PersistentVolume.
+    let fields = CoreV1.CSIPersistentVolumeSource(source)
+    attributes = fields.volumeAttributes.dictionary
+    publishSecret = Self.secretKey(fields.nodePublishSecretRef, in: name.namespace)
     try applyDriverSettings(of: pod, name: name)
   }
 
-  private static func secret(_ reference: PodReader, in namespace: String? = nil) -> ObjectKey? {
-    PodSources.key(
-      .secret, reference.value["name"]?.string ?? "",
-      in: namespace ?? reference.value["namespace"]?.string ?? "")
+  private static func secretKey(
+    _ reference: CoreV1.SecretReference?, in namespace: String? = nil
+  ) -> ObjectKey? {
+    reference.flatMap { PodSources.key(.secret, $0.name, in: namespace ?? $0.namespace) }
   }
 
   /// Applies the CSIDriver's spec. Throws `.unavailable` if it does not allow this kind of volume.
-  private mutating func applyDriverSettings(of pod: JSONValue, name: PodName) throws(PodError) {
-    let driverObject = pod["csiDrivers"]?[id.driver]
+  private mutating func applyDriverSettings(of pod: CoreV1.Pod, name: PodName) throws(PodError) {
+    let driverObject = pod.json["csiDrivers"]?[id.driver]
     let spec = StorageV1.CSIDriverSpec(value: driverObject)
     let mode = attachment == nil ? "Ephemeral" : "Persistent"
     let modes = spec.volumeLifecycleModes.isEmpty ? ["Persistent"] : spec.volumeLifecycleModes
@@ -67,7 +70,7 @@ public struct CSIVolume: Hashable, Sendable {
           ? "an inline volume requires the CSIDriver \"\(id.driver)\", which does not exist"
           : "the CSIDriver \"\(id.driver)\" does not list \(mode) in volumeLifecycleModes")
     }
-    let account = CoreV1.Pod(value: pod).spec.serviceAccountName
+    let account = pod.spec.serviceAccountName
     (republishes, groupPolicy) = (spec.requiresRepublish == true, spec.fsGroupPolicy)
     tokens = spec.tokenRequests.map {
       PodTokenRequest(

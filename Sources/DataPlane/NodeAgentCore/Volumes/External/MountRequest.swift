@@ -28,10 +28,10 @@ public struct MountRequest: Hashable, Sendable {
   /// Reads the `nfs` or `csi` member of a pod's volume, or of the spec of the PersistentVolume
   /// named `persistent`.
   init(
-    _ spec: PodReader, volume: String, persistent: String?, of pod: JSONValue, name: PodName
+    _ spec: PodReader, volume: String, persistent: String?, of pod: CoreV1.Pod, name: PodName
   ) throws(PodError) {
     (podUID, volumes, directoryName) = (name.uid, [volume], persistent ?? volume)
-    let context = PodReader(pod["spec"], path: "spec")["securityContext"]
+    let context = pod.specReader["securityContext"]
     group = try context["fsGroup"].count().map { UInt32($0) }
     groupChange = try context["fsGroupChangePolicy"].enumCase() ?? .always
     let fields = spec["nfs"].ifPresent ?? spec["csi"]
@@ -52,7 +52,7 @@ public struct MountRequest: Hashable, Sendable {
     }
     isReadOnly = fields.value["readOnly"] == true
     options = try spec["mountOptions"].texts()
-    isBlock = spec.value["volumeMode"] == "Block"
+    isBlock = CoreV1.PersistentVolumeSpec(spec).volumeMode == "Block"
     if isBlock, csi == nil { throw .unsupported(fields: [spec.path + ".volumeMode with nfs"]) }
   }
 
