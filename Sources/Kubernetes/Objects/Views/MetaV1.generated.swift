@@ -5,6 +5,27 @@ public import Base
 public import JSON
 
 public enum MetaV1 {
+  public struct DeleteOptions: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var apiVersion: String { get { json[string: "apiVersion", omitsEmpty: false] } set { json[string: "apiVersion", omitsEmpty: false] = newValue } }
+    public var dryRun: [String] { get { json[strings: "dryRun"] } set { json[strings: "dryRun"] = newValue } }
+    public var gracePeriodSeconds: Int64? { get { json[optionalInt64: "gracePeriodSeconds"] } set { json[optionalInt64: "gracePeriodSeconds"] = newValue } }
+    public var ignoreStoreReadErrorWithClusterBreakingPotential: Bool? { get { json[optionalBool: "ignoreStoreReadErrorWithClusterBreakingPotential"] } set { json[optionalBool: "ignoreStoreReadErrorWithClusterBreakingPotential"] = newValue } }
+    public var kind: String { get { json[string: "kind", omitsEmpty: false] } set { json[string: "kind", omitsEmpty: false] = newValue } }
+    public var orphanDependents: Bool? { get { json[optionalBool: "orphanDependents"] } set { json[optionalBool: "orphanDependents"] = newValue } }
+    public var preconditions: MetaV1.Preconditions? { get { json[optionalObject: "preconditions"].map { .init($0) } } set { json[optionalObject: "preconditions"] = newValue?.json } }
+    public var propagationPolicy: String? { get { json[optionalString: "propagationPolicy"] } set { json[optionalString: "propagationPolicy"] = newValue } }
+  }
+
+  public struct FieldSelectorRequirement: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var key: String { get { json[string: "key", omitsEmpty: false] } set { json[string: "key", omitsEmpty: false] = newValue } }
+    public var `operator`: String { get { json[string: "operator", omitsEmpty: false] } set { json[string: "operator", omitsEmpty: false] = newValue } }
+    public var values: [String] { get { json[strings: "values"] } set { json[strings: "values"] = newValue } }
+  }
+
   public struct LabelSelector: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
@@ -61,5 +82,12 @@ public enum MetaV1 {
     public var kind: String { get { json[string: "kind", omitsEmpty: false] } set { json[string: "kind", omitsEmpty: false] = newValue } }
     public var name: String { get { json[string: "name", omitsEmpty: false] } set { json[string: "name", omitsEmpty: false] = newValue } }
     public var uid: String { get { json[string: "uid", omitsEmpty: false] } set { json[string: "uid", omitsEmpty: false] = newValue } }
+  }
+
+  public struct Preconditions: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var resourceVersion: String? { get { json[optionalString: "resourceVersion"] } set { json[optionalString: "resourceVersion"] = newValue } }
+    public var uid: String? { get { json[optionalString: "uid"] } set { json[optionalString: "uid"] = newValue } }
   }
 }
