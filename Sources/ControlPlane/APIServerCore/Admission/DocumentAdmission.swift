@@ -25,10 +25,10 @@ enum DocumentAdmission {
     } else {
       request.options = try exchange.admissionOptions()
       request.object = try body(kind, of: exchange, serving)
-      if request.name.isEmpty { request.name = request.object?["metadata"]?["name"]?.string ?? "" }
+      if request.name.isEmpty { request.name = request.object?.metadata.name ?? "" }
       request.isDryRun =
         request.options["dryRun"] != nil
-        || request.object?["deleteOptions"]?["dryRun"]?.array?.isEmpty == false
+        || !MetaV1.DeleteOptions(value: request.object?["deleteOptions"]).dryRun.isEmpty
     }
     let server = exchange.admissionContext(as: user, serving, &context).admission.server
     var chain = AdmissionChain(request, in: serving.view, server: server)
@@ -88,12 +88,12 @@ enum DocumentAdmission {
     var object = try RequestBody(kind: kind, validation: validation).decode(exchange.request).object
     (object["apiVersion"], object["kind"]) = (.string(kind.apiVersion), .string(kind.name))
     if let namespace = exchange.info.resource?.namespace, !namespace.isEmpty,
-      object["metadata"]?["namespace"] == nil
+      object.metadata.json["namespace"] == nil
     {
-      object.edit("metadata") { $0["namespace"] = .string(namespace) }
+      object.metadata.namespace = namespace
     }
     if kind.name == "TokenRequest" {
-      object["spec"] = .object(TokenRequestHandler.defaultedSpec(object, serving.settings))
+      object["spec"] = TokenRequestHandler.defaultedSpec(.init(object), serving.settings).value
     }
     return object
   }

@@ -36,8 +36,8 @@ extension WriteRequest {
     request.options = context.admission.server?.options ?? JSONObject()
     request.isDryRun = request.options["dryRun"] != nil
     request.oldObject = ObjectAspect.scale.clientView(current.versionedJSON, target)
-    if desired["metadata"]?["resourceVersion"] == nil {
-      desired.edit("metadata") { $0["resourceVersion"] = .string(String(current.modRevision)) }
+    if desired.metadata.json["resourceVersion"] == nil {
+      desired.metadata.resourceVersion = String(current.modRevision)
     }
     request.object = ObjectAspect.scale.clientView(desired, target)
     var chain = AdmissionChain(request, in: serving.view, server: context.admission.server)
@@ -64,12 +64,12 @@ extension Exchange {
       return options
     }
     let deletion = try DeleteRequest(self)
-    var options = deletion.options.json
-    var preconditions = JSONObject()
-    preconditions["uid"] = deletion.uid.map(JSONValue.string)
-    preconditions["resourceVersion"] = deletion.resourceVersion.map(JSONValue.string)
-    if !preconditions.isEmpty { options["preconditions"] = .object(preconditions) }
-    if deletion.isDryRun { options["dryRun"] = ["All"] }
-    return options
+    var options = MetaV1.DeleteOptions(deletion.options.json)
+    let preconditions = MetaV1.Preconditions {
+      ($0.uid, $0.resourceVersion) = (deletion.uid, deletion.resourceVersion)
+    }
+    if !preconditions.isEmpty { options.preconditions = preconditions }
+    if deletion.isDryRun { options.dryRun = ["All"] }
+    return options.json
   }
 }

@@ -30,13 +30,13 @@ extension Availability {
       self = .failed("ServiceNotFound", "\(serviceName) is not present")
       return
     }
-    let ports = service.json["spec"]?["ports"]?.array ?? []
-    guard let port = ports.first(where: { $0["port"]?.int64 == Int64(reference.port) }) else {
+    let ports = CoreV1.Service(service).spec.ports
+    guard let port = ports.first(where: { $0.port == reference.port }) else {
       self = .failed(
         "ServicePortError", "\(serviceName) is not listening on port \(reference.port)")
       return
     }
-    let portName = GoText.quoted(port["name"]?.string ?? "")
+    let portName = GoText.quoted(port.name)
     self =
       view[ObjectKey(.endpoints, namespace: namespace, name: name)] == nil
       ? .failed("EndpointsNotFound", "cannot find endpoints for \(serviceName)")
@@ -49,8 +49,8 @@ extension Availability {
   /// several API servers get the same result, the first one writes it and the others get a
   /// conflict.
   func request(toUpdate object: StoredObject, at now: WallTime) -> APIRequest? {
-    let conditions = object.json["status"]?["conditions"]?.array ?? []
-    let old = conditions.first { $0["type"] == "Available" }
+    let conditions = APIRegistrationV1.APIService(object).status.conditions
+    let old = conditions["Available"]?.value
     let status: JSONValue = isAvailable ? "True" : "False"
     let since = old?["status"] == status ? old?["lastTransitionTime"] : nil
     let new: JSONValue = [
@@ -62,7 +62,9 @@ extension Availability {
     }
     let patch: JSONValue = [
       "metadata": ["resourceVersion": .string(String(object.modRevision))],
-      "status": ["conditions": .array([new] + conditions.filter { $0["type"] != "Available" })],
+      "status": [
+        "conditions": .array([new] + conditions.filter { $0.type != "Available" }.map(\.value))
+      ],
     ]
     var request = APIRequest(
       method: "PATCH",

@@ -35,16 +35,16 @@ struct ExtensionAPI: Sendable {
     /// Fails for an APIService without a Service, and for a group that the control plane depends
     /// on. Of the built-in groups, only metrics may be served by another server.
     init?(_ object: StoredObject) {
-      guard let spec = object.json["spec"], let service = spec["service"]?.object,
-        let group = spec["group"]?.string, let version = spec["version"]?.string,
+      let spec = APIRegistrationV1.APIService(object).spec
+      let group = spec.group
+      guard let service = spec.service, !spec.version.isEmpty,
         !ResourceTable.kubernetes.resources.contains(where: { $0.kind.group == group })
       else { return nil }
-      name = Name(group: group, version: version)
+      name = Name(group: group, version: spec.version)
       self.service = ServiceReference(service)
-      caBundle = spec["caBundle"]?.string.flatMap(Base64.decode) ?? Bytes()
-      verifiesServer = spec["insecureSkipTLSVerify"] != true
-      groupPriority = spec["groupPriorityMinimum"]?.int64 ?? 0
-      versionPriority = spec["versionPriority"]?.int64 ?? 0
+      caBundle = Base64.decode(spec.caBundle) ?? Bytes()
+      verifiesServer = !spec.insecureSkipTLSVerify
+      (groupPriority, versionPriority) = (spec.groupPriorityMinimum, spec.versionPriority)
     }
   }
 

@@ -88,7 +88,7 @@ public struct AuditEvent: Sendable {
   /// Returns the object reference. For a create request, the name is only in the body.
   private func reference(_ body: JSONValue?) -> JSONValue? {
     guard case .resource(let resource) = request.auditedAttributes.target else { return nil }
-    let name = resource.name.isEmpty ? body?["metadata"]?["name"]?.string ?? "" : resource.name
+    let name = resource.name.isEmpty ? AnyKind.Object(value: body).metadata.name : resource.name
     let members = [
       ("resource", resource.plural), ("namespace", resource.namespace), ("name", name),
       ("apiGroup", resource.group), ("apiVersion", request.info?.resource?.version ?? ""),

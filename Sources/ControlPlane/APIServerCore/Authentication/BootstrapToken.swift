@@ -1,5 +1,4 @@
 import Base
-import JSON
 import Objects
 import ReconcilerKit
 
@@ -25,11 +24,9 @@ struct BootstrapToken: Sendable {
   func user(in view: ClusterView, now: WallTime) -> UserInfo? {
     let key = ObjectKey(.secret, namespace: "kube-system", name: "bootstrap-token-\(id)")
     guard let object = view[key], !object.meta.isBeingDeleted else { return nil }
-    let json = object.json
-    func value(_ name: String) -> Bytes {
-      json["data"]?[name]?.string.flatMap(Base64.decode) ?? Bytes()
-    }
-    guard json["type"] == "bootstrap.kubernetes.io/token", matchesSecret(value("token-secret")),
+    let stored = CoreV1.Secret(object)
+    func value(_ name: String) -> Bytes { stored.data[name].flatMap(Base64.decode) ?? Bytes() }
+    guard stored.type == "bootstrap.kubernetes.io/token", matchesSecret(value("token-secret")),
       value("token-id").text == id, value("usage-bootstrap-authentication") == "true"
     else { return nil }
     let expiry = value("expiration").text

@@ -41,9 +41,10 @@ struct AccessRules: Sendable {
     }
   }
 
-  private mutating func add(_ binding: StoredObject, _ key: ObjectKey) {
-    let role = Self.role(of: binding.json, in: key.namespace)
-    for (subject, text) in Self.subjects(of: binding.json, in: key.namespace) {
+  private mutating func add(_ object: StoredObject, _ key: ObjectKey) {
+    let binding = RBACV1.ClusterRoleBinding(object)
+    let role = Self.role(of: binding, in: key.namespace)
+    for (subject, text) in Self.subjects(of: binding, in: key.namespace) {
       let grant = Grant(binding: key, role: role, subject: text)
       if key.kind == .clusterRoleBinding {
         Self.insert(grant, into: &clusterGrants[subject, default: []])
@@ -54,7 +55,7 @@ struct AccessRules: Sendable {
   }
 
   private mutating func remove(_ binding: StoredObject, _ key: ObjectKey) {
-    for (subject, _) in Self.subjects(of: binding.json, in: key.namespace) {
+    for (subject, _) in Self.subjects(of: .init(binding), in: key.namespace) {
       if key.kind == .clusterRoleBinding {
         clusterGrants[subject]?.removeAll { $0.binding == key }
         if clusterGrants[subject]?.isEmpty == true { clusterGrants[subject] = nil }
@@ -77,16 +78,15 @@ struct AccessRules: Sendable {
   }
 
   private static func subjects(
-    of binding: JSONObject, in namespace: String
+    of binding: RBACV1.ClusterRoleBinding, in namespace: String
   ) -> [(Subject, String)] {
-    (binding["subjects"]?.array ?? []).compactMap { subject in
-      let name = subject["name"]?.string ?? ""
-      switch subject["kind"]?.string {
+    binding.subjects.compactMap { subject in
+      let name = subject.name
+      switch subject.kind {
       case "User": return (.user(ExactString(name)), "User \(GoText.quoted(name))")
       case "Group": return (.group(ExactString(name)), "Group \(GoText.quoted(name))")
       case "ServiceAccount":
-        let subjectNamespace = subject["namespace"]?.string ?? ""
-        let accountNamespace = subjectNamespace.isEmpty ? namespace : subjectNamespace
+        let accountNamespace = subject.namespace.isEmpty ? namespace : subject.namespace
         guard !accountNamespace.isEmpty else { return nil }
         return (
           .user(ExactString(UserInfo.serviceAccountName(accountNamespace, name))),
@@ -97,10 +97,12 @@ struct AccessRules: Sendable {
     }
   }
 
-  /// Returns the role that a binding refers to, or nil if the reference is invalid.
-  static func role(of binding: JSONObject, in namespace: String) -> ObjectKey? {
-    guard let name = binding["roleRef"]?["name"]?.string, !name.isEmpty else { return nil }
-    switch binding["roleRef"]?["kind"]?.string {
+  /// Returns the role that a binding refers to, or nil if the reference is invalid. A RoleBinding
+  /// has the same fields as a ClusterRoleBinding.
+  static func role(of binding: RBACV1.ClusterRoleBinding, in namespace: String) -> ObjectKey? {
+    let name = binding.roleRef.name
+    guard !name.isEmpty else { return nil }
+    switch binding.roleRef.kind {
     case "ClusterRole": return ObjectKey(.clusterRole, name: name)
     case "Role" where !namespace.isEmpty:
       return ObjectKey(.role, namespace: namespace, name: name)

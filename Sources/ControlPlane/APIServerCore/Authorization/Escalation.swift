@@ -108,7 +108,7 @@ enum Escalation {
   private static func rejection(
     ofBinding binding: JSONObject, _ key: ObjectKey, _ user: UserInfo, _ access: AccessRules
   ) throws(APIStatus) -> String? {
-    guard let role = AccessRules.role(of: binding, in: key.namespace) else { return nil }
+    guard let role = AccessRules.role(of: .init(binding), in: key.namespace) else { return nil }
     if may("bind", role, in: key.namespace, user, access) { return nil }
     guard let granted = access.rules(of: role) else {
       throw APIStatus(.notFound(role.kind, name: role.name))

@@ -152,13 +152,12 @@ struct NodeAuthorizer {
       return view[key]?.pod?.node == node
     case "volumeattachments":
       let attachment = view[ObjectKey(.volumeAttachment, name: requested.name)]
-      return attachment?.json["spec"]?["nodeName"]?.string == node
+      return attachment.map(StorageV1.VolumeAttachment.init)?.spec.nodeName == node
     case "persistentvolumes":
       let volume = view[ObjectKey(.persistentVolume, name: requested.name)]
-      guard let claim = volume?.json["spec"]?["claimRef"],
-        let namespace = claim["namespace"]?.string, let name = claim["name"]?.string
+      guard let claim = volume.map(CoreV1.PersistentVolume.init)?.spec.claimRef, !claim.name.isEmpty
       else { return false }
-      return uses(in: namespace) { $0.claims.contains(name) }
+      return uses(in: claim.namespace) { $0.claims.contains(claim.name) }
     case "secrets":
       return uses(in: requested.namespace) { $0.secrets.contains(requested.name) }
         || volumes.contains {
@@ -188,15 +187,18 @@ struct NodeAuthorizer {
   }
 
   /// The PersistentVolumes that are bound to the claims of the node's pods.
-  private var volumes: [StoredObject] {
+  private var volumes: [CoreV1.PersistentVolume] {
     pods.flatMap { pod in
-      PodReferences.claims(of: CoreV1.Pod(pod)).sorted().compactMap { name -> StoredObject? in
+      PodReferences.claims(of: CoreV1.Pod(pod)).sorted().compactMap {
+        name -> CoreV1.PersistentVolume? in
         let namespace = pod.meta.namespace
         let claim = view[ObjectKey(.persistentVolumeClaim, namespace: namespace, name: name)]
-        guard let volume = claim?.json["spec"]?["volumeName"]?.string, !volume.isEmpty,
-          let found = view[ObjectKey(.persistentVolume, name: volume)],
-          let reference = found.json["spec"]?["claimRef"],
-          reference["namespace"]?.string == namespace, reference["name"]?.string == name
+        guard let volume = claim.map(CoreV1.PersistentVolumeClaim.init)?.spec.volumeName,
+          !volume.isEmpty,
+          let found = view[ObjectKey(.persistentVolume, name: volume)].map(
+            CoreV1.PersistentVolume.init),
+          let reference = found.spec.claimRef, reference.namespace == namespace,
+          reference.name == name
         else { return nil }
         return found
       }
@@ -206,21 +208,22 @@ struct NodeAuthorizer {
 
 /// The secrets that a volume's driver receives on a node (persistentvolume VisitPVSecretNames).
 enum VolumeSecrets {
-  private static let fields = [
-    "nodeExpandSecretRef", "nodePublishSecretRef", "nodeStageSecretRef",
-  ]
-
-  static func isReferenced(_ namespace: String, _ name: String, in volume: StoredObject) -> Bool {
-    let spec = volume.json["spec"]
-    let claimNamespace = spec?["claimRef"]?["namespace"]?.string ?? ""
+  static func isReferenced(_ namespace: String, _ name: String, in volume: CoreV1.PersistentVolume)
+    -> Bool
+  {
+    let spec = volume.spec
+    let claimNamespace = spec.claimRef?.namespace ?? ""
+    let csi = spec.csi ?? .empty
     let references =
-      PodReferences.driversBySecret.map { spec?[$0]?["secretRef"] }
-      + fields.map { spec?["csi"]?[$0] }
+      PodReferences.driversBySecret.map { spec.json[$0]?["secretRef"] }
+      + [csi.nodeExpandSecretRef, csi.nodePublishSecretRef, csi.nodeStageSecretRef].map {
+        $0?.value
+      }
     let isNamed = references.contains { reference in
       reference?["name"]?.string == name
         && (reference?["namespace"]?.string ?? claimNamespace) == namespace
     }
-    let file = spec?["azureFile"]
+    let file = spec.azureFile
     return isNamed
       || file?["secretName"]?.string == name
         && (file?["secretNamespace"]?.string ?? claimNamespace) == namespace

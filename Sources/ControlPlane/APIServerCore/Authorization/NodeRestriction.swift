@@ -62,20 +62,20 @@ struct NodeRestriction {
 
   /// Checks a pod as the client sent it. A node may create only mirror pods that reference no other
   /// object and are owned only by the node.
-  func check(newPod pod: JSONObject) throws(APIStatus) {
-    let name = pod["metadata"]?["name"]?.string ?? ""
-    guard pod["metadata"]?["annotations"]?[Self.mirrorKey]?.string != nil else {
+  func check(newPod pod: CoreV1.Pod) throws(APIStatus) {
+    let name = pod.metadata.name
+    guard pod.metadata.annotations[Self.mirrorKey] != nil else {
       throw forbidden(
         .pod, name,
         "pod does not have \"\(Self.mirrorKey)\" annotation, node \"\(node)\" can only create "
           + "mirror pods")
     }
-    guard pod["spec"]?["nodeName"]?.string == node else {
+    guard pod.spec.nodeName == node else {
       throw forbidden(
         .pod, name, "node \"\(node)\" can only create pods with spec.nodeName set to itself")
     }
     if let reason = ownerViolation(of: pod) { throw forbidden(.pod, name, reason) }
-    let references = PodReferences(of: CoreV1.Pod(pod))
+    let references = PodReferences(of: pod)
     let named = [
       (!references.serviceAccount.isEmpty, "a service account"),
       (!references.secrets.isEmpty, "secrets"), (!references.configMaps.isEmpty, "configmaps"),
@@ -88,24 +88,22 @@ struct NodeRestriction {
 
   /// Returns an error message unless the node is the pod's only owner. Otherwise a node could
   /// assign its pod to a ReplicaSet, which would then delete a real pod.
-  private func ownerViolation(of pod: JSONObject) -> String? {
-    let owners = pod["metadata"]?["ownerReferences"]?.array ?? []
-    guard owners.count == 1, owners[0]["apiVersion"] == "v1", owners[0]["kind"] == "Node",
-      owners[0]["name"]?.string == node
+  private func ownerViolation(of pod: CoreV1.Pod) -> String? {
+    let owners = pod.metadata.ownerReferences
+    guard owners.count == 1, let owner = owners.first, owner.apiVersion == "v1",
+      owner.kind == "Node", owner.name == node
     else {
       return "node \"\(node)\" can only create pods with an owner reference set to itself"
     }
-    guard owners[0]["controller"] == true else {
+    guard owner.controller == true else {
       return "node \"\(node)\" can only create pods with a controller owner reference set to itself"
     }
-    if owners[0]["blockOwnerDeletion"] == true {
+    if owner.blockOwnerDeletion == true {
       return "node \"\(node)\" must not set blockOwnerDeletion on an owner reference"
     }
-    let (uid, ownerUID) = (
-      view[ObjectKey(.node, name: node)]?.meta.uid ?? "", owners[0]["uid"]?.string ?? ""
-    )
-    return ownerUID == uid && !uid.isEmpty
-      ? nil : "node \(node) UID mismatch: expected \(ownerUID) got \(uid)"
+    let uid = view[ObjectKey(.node, name: node)]?.meta.uid ?? ""
+    return owner.uid == uid && !uid.isEmpty
+      ? nil : "node \(node) UID mismatch: expected \(owner.uid) got \(uid)"
   }
 
   /// Throws 403 if the transaction makes changes that the node may not make.
@@ -120,7 +118,7 @@ struct NodeRestriction {
         throw forbidden(
           key.kind, key.name, "can only access \(what) with the same name as the requesting node")
       case .pod:
-        guard let old, written.json["metadata"]?["labels"] != old["metadata"]?["labels"] else {
+        guard let old, written.json.metadata.json["labels"] != old.metadata.json["labels"] else {
           continue
         }
         throw forbidden(
@@ -134,15 +132,14 @@ struct NodeRestriction {
   private func check(
     node json: JSONObject, replacing old: JSONObject?, _ name: String
   ) throws(APIStatus) {
-    let meta = json["metadata"]
     guard name == node else {
       throw forbidden(.node, name, "node \"\(node)\" is not allowed to modify node \"\(name)\"")
     }
     if let old {
-      if json["spec"]?["taints"] != old["spec"]?["taints"] {
+      if CoreV1.Node(json).spec.json["taints"] != CoreV1.Node(old).spec.json["taints"] {
         throw forbidden(.node, name, "node \"\(node)\" is not allowed to modify taints")
       }
-      if meta?["ownerReferences"] != old["metadata"]?["ownerReferences"] {
+      if json.metadata.json["ownerReferences"] != old.metadata.json["ownerReferences"] {
         throw forbidden(.node, name, "node \"\(node)\" is not allowed to modify ownerReferences")
       }
     }
@@ -154,8 +151,7 @@ struct NodeRestriction {
       throw forbidden(
         .node, name, "node \"\(node)\" is not allowed to modify the annotation \(key)")
     }
-    let labels = meta?["labels"]?.object ?? JSONObject()
-    let before = old?["metadata"]?["labels"]?.object ?? JSONObject()
+    let (labels, before) = (json.metadata.labels.json, old?.metadata.labels.json ?? JSONObject())
     let changed = Set((labels.members + before.members).map(\.name)).filter {
       labels[$0] != before[$0] && NodeLabels.isRestricted($0)
     }
@@ -171,14 +167,13 @@ struct NodeRestriction {
     claim json: JSONObject, replacing old: JSONObject?, _ name: String
   ) throws(APIStatus) {
     func withoutMutableFields(_ claim: JSONObject?) -> JSONObject {
-      var withoutMutableFields = claim ?? JSONObject()
-      withoutMutableFields.edit("metadata") { $0["managedFields"] = nil }
-      withoutMutableFields.edit("status") { status in
-        for field in [
-          "allocatedResourceStatuses", "allocatedResources", "capacity", "conditions",
-        ] { status[field] = nil }
-      }
-      return withoutMutableFields
+      var claim = CoreV1.PersistentVolumeClaim(claim ?? JSONObject())
+      claim.metadata.managedFields = []
+      claim.status.allocatedResourceStatuses = .empty
+      claim.status.allocatedResources = .empty
+      claim.status.capacity = .empty
+      claim.status.conditions = []
+      return claim.json
     }
     guard withoutMutableFields(json) != withoutMutableFields(old) else { return }
     throw forbidden(
@@ -213,10 +208,11 @@ struct NodeRestriction {
   ) throws(APIStatus) {
     guard case .pod(let bound)? = claims.bound else { return }
     let pod = view[ObjectKey(.pod, namespace: claims.namespace, name: bound.name)]
-    let volumes = pod?.json["spec"]?["volumes"]?.array ?? []
-    let sources = volumes.flatMap { $0["projected"]?["sources"]?.array ?? [] }
-    let tokens = sources.compactMap { $0["serviceAccountToken"] }
-    let named = (tokens + csiTokenRequests(of: pod)).map { $0["audience"]?.string ?? "" }
+    let volumes = pod.map { CoreV1.Pod($0).spec.volumes } ?? []
+    let sources = volumes.flatMap { $0.projected?.sources ?? [] }
+    let named =
+      sources.compactMap(\.serviceAccountToken?.audience)
+      + csiTokenRequests(of: pod).map(\.audience)
     let used = Set(named.flatMap { $0.isEmpty ? defaults : [$0] }.map { ExactString($0) })
     for audience in claims.audiences
     where !used.contains(ExactString(audience)) && !isGranted(audience) {
@@ -228,7 +224,7 @@ struct NodeRestriction {
   }
 
   /// Returns the `tokenRequests` of the CSI drivers of a pod's volumes.
-  private func csiTokenRequests(of pod: StoredObject?) -> [JSONValue] {
+  private func csiTokenRequests(of pod: StoredObject?) -> [StorageV1.TokenRequest] {
     guard let pod else { return [] }
     let inline = CoreV1.Pod(pod).spec.volumes.compactMap { $0.csi?["driver"]?.string }
     let persistent = pod.claimKeys.compactMap { key in
@@ -238,7 +234,7 @@ struct NodeRestriction {
       }
     }
     return (inline + persistent).compactMap { view[ObjectKey(.csiDriver, name: $0)] }.flatMap {
-      StorageV1.CSIDriver($0).spec.tokenRequests.map(\.value)
+      StorageV1.CSIDriver($0).spec.tokenRequests
     }
   }
 }

@@ -18,7 +18,7 @@ extension OutboundCall {
     let seconds = min(max(timeoutSeconds, 1), 30)
     let query = "?timeout=\(seconds)s"
     if let service = clientConfig["service"]?.object {
-      let reference = ServiceReference(service)
+      let reference = ServiceReference(.init(service))
       let path = (service["path"]?.string ?? "").split(
         byte: "/", omittingEmptySubsequences: false
       ).map { PercentEncoding.encoded(String($0)) }.joined(separator: "/")

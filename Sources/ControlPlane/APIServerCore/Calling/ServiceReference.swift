@@ -1,5 +1,4 @@
 import Base
-import JSON
 import Objects
 import ReconcilerKit
 
@@ -9,11 +8,9 @@ struct ServiceReference: Equatable, Sendable {
   let name: String
   let port: Int
 
-  /// Reads `namespace`, `name` and `port`, which is 443 if it is absent.
-  init(_ service: JSONObject) {
-    namespace = service["namespace"]?.string ?? ""
-    name = service["name"]?.string ?? ""
-    port = Int(service["port"]?.int64 ?? 443)
+  /// A webhook's reference has the same fields as that of an APIService.
+  init(_ service: APIRegistrationV1.ServiceReference) {
+    (namespace, name, port) = (service.namespace, service.name, Int(service.port ?? 443))
   }
 
   /// The name that the server's certificate must contain, whichever address is used.
@@ -29,17 +26,16 @@ struct ServiceReference: Equatable, Sendable {
     guard !namespace.isEmpty, !name.isEmpty,
       let service = view[ObjectKey(.service, namespace: namespace, name: name)]
     else { throw UnreachableWebhook(text: "service \(GoText.quoted(name)) not found") }
-    let spec = service.json["spec"]
-    if spec?["type"] == "ExternalName" { return (spec?["externalName"]?.string ?? "", port) }
+    let spec = CoreV1.Service(service).spec
+    if spec.type == "ExternalName" { return (spec.externalName, port) }
     guard
-      let servicePort = spec?["ports"]?.array?.first(where: {
-        $0["port"]?.int64 == Int64(port) && $0["protocol"]?.string ?? "TCP" == "TCP"
-      })
+      let portName = spec.ports.first(where: {
+        $0.port == port && ["", "TCP"].contains($0.protocol)
+      })?.name
     else {
       throw UnreachableWebhook(
         text: "no service port \(port) found for service \(GoText.quoted(name))")
     }
-    let portName = servicePort["name"]?.string ?? ""
     var found = listedEndpoints(at: portName, in: view)
     if found.isEmpty { found = slicedEndpoints(at: portName, in: view) }
     guard !found.isEmpty else {
@@ -52,9 +48,8 @@ struct ServiceReference: Equatable, Sendable {
     at portName: String, in view: ClusterView
   ) -> [(address: String, port: Int)] {
     let listed = view[ObjectKey(.endpoints, namespace: namespace, name: name)]
-    return (listed?.json["subsets"]?.array ?? []).flatMap { subset in
-      let addresses = (subset["addresses"]?.array ?? []).compactMap { $0["ip"]?.string }
-      return Self.pairs(addresses, subset["ports"], portName)
+    return (listed.map(CoreV1.Endpoints.init)?.subsets ?? []).flatMap { subset in
+      Self.pairs(subset.addresses.map(\.ip), subset.ports.first { $0.name == portName }?.port)
     }
   }
 
@@ -62,21 +57,18 @@ struct ServiceReference: Equatable, Sendable {
   private func slicedEndpoints(
     at portName: String, in view: ClusterView
   ) -> [(address: String, port: Int)] {
-    let slices = view.objects(.endpointSlice, in: namespace).map(\.json).filter {
-      $0["metadata"]?["labels"]?["kubernetes.io/service-name"]?.string == name
-    }
-    return slices.flatMap { slice in
-      let ready = (slice["endpoints"]?.array ?? []).filter { $0["conditions"]?["ready"] != false }
-      let addresses = ready.compactMap { $0["addresses"]?.array?.first?.string }
-      return Self.pairs(addresses, slice["ports"], portName)
+    let slices = view.objects(.endpointSlice, in: namespace).map(DiscoveryV1.EndpointSlice.init)
+    return slices.filter { $0.metadata.labels["kubernetes.io/service-name"] == name }.flatMap {
+      slice in
+      let addresses = slice.endpoints.filter { $0.conditions.ready != false }.compactMap(
+        \.addresses.first)
+      return Self.pairs(addresses, slice.ports.first { $0.name ?? "" == portName }?.port)
     }
   }
 
-  private static func pairs(
-    _ addresses: [String], _ ports: JSONValue?, _ portName: String
-  ) -> [(address: String, port: Int)] {
-    let port = ports?.array?.first { $0["name"]?.string ?? "" == portName }
-    guard let number = port?["port"]?.int64 else { return [] }
-    return addresses.map { ($0, Int(number)) }
+  private static func pairs(_ addresses: [String], _ port: Int64?) -> [(address: String, port: Int)]
+  {
+    guard let port else { return [] }
+    return addresses.map { ($0, Int(port)) }
   }
 }

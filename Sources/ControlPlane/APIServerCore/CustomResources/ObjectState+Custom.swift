@@ -29,7 +29,7 @@ extension ObjectState {
   /// Returns the object as a reader of this version sees it, with its resourceVersion.
   func json(as custom: CustomVersion) -> JSONObject {
     var json = custom.served(object?.json ?? JSONObject())
-    if revision > 0 { json.edit("metadata") { $0["resourceVersion"] = .string(String(revision)) } }
+    if revision > 0 { json.metadata.resourceVersion = String(revision) }
     return json
   }
 

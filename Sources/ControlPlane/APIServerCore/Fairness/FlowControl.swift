@@ -79,12 +79,13 @@ struct FlowControl: Sendable {
     var settings = Self.fallbackLevels
     var uids: [String: String] = [:]
     for level in levelObjects {
-      settings[level.meta.name] = PriorityLevel.Settings(level.json["spec"])
+      settings[level.meta.name] = PriorityLevel.Settings(
+        FlowcontrolV1.PriorityLevelConfiguration(level).spec)
       uids[level.meta.name] = level.meta.uid
     }
     schemas = objects.compactMap { object in
-      let spec = object.json["spec"]
-      return uids[FlowSchema.level(in: spec)].map {
+      let spec = FlowcontrolV1.FlowSchema(object).spec
+      return uids[spec.priorityLevelConfiguration.name].map {
         FlowSchema(name: object.meta.name, spec: spec, uid: object.meta.uid, levelUID: $0)
       }
     }
@@ -104,10 +105,11 @@ struct FlowControl: Sendable {
 
   /// Defaults for missing objects, so that deleting them cannot lock out administrators and probes.
   private static let fallbackLevels = [
-    "exempt": PriorityLevel.Settings(["type": "Exempt"]),
-    "catch-all": PriorityLevel.Settings([
-      "limited": ["nominalConcurrencyShares": 5, "limitResponse": ["type": "Queue"]]
-    ]),
+    "exempt": PriorityLevel.Settings(.init { $0.type = "Exempt" }),
+    "catch-all": PriorityLevel.Settings(
+      .init {
+        $0.limited = .init { ($0.nominalConcurrencyShares, $0.limitResponse.type) = (5, "Queue") }
+      }),
   ]
   private static let fallbackSchemas = [
     fallbackSchema("exempt", group: "system:masters", paths: ["*"], precedence: 1),
@@ -115,10 +117,10 @@ struct FlowControl: Sendable {
   ]
   private static let catchAllSchema = FlowSchema(
     name: "catch-all",
-    spec: [
-      "priorityLevelConfiguration": ["name": "catch-all"],
-      "distinguisherMethod": ["type": "ByUser"],
-    ])
+    spec: .init {
+      $0.priorityLevelConfiguration.name = "catch-all"
+      $0.distinguisherMethod = .init { $0.type = "ByUser" }
+    })
 
   private static func fallbackSchema(
     _ name: String, group: String, paths: [String], precedence: Int64
@@ -132,12 +134,11 @@ struct FlowControl: Sendable {
       "nonResourceRules": [["verbs": ["*"], "nonResourceURLs": .strings(paths)]],
       "resourceRules": paths == ["*"] ? [everything] : [],
     ]
-    return FlowSchema(
-      name: name,
-      spec: [
-        "priorityLevelConfiguration": ["name": "exempt"], "rules": [rule],
-        "matchingPrecedence": .number(precedence),
-      ])
+    let spec = FlowcontrolV1.FlowSchemaSpec {
+      $0.priorityLevelConfiguration.name = "exempt"
+      ($0.rules, $0.matchingPrecedence) = ([.init(value: rule)], precedence)
+    }
+    return FlowSchema(name: name, spec: spec)
   }
 
   // MARK: - Requests

@@ -34,12 +34,12 @@ final class FlowSchema: Sendable {
   }
 
   /// Parses the schema's spec. The UIDs are empty for a fallback schema.
-  init(name: String, spec: JSONValue?, uid: String = "", levelUID: String = "") {
+  init(name: String, spec: FlowcontrolV1.FlowSchemaSpec, uid: String = "", levelUID: String = "") {
     self.name = name
-    level = Self.level(in: spec)
-    precedence = spec?["matchingPrecedence"]?.int64 ?? 1000
-    distinguisher = spec?["distinguisherMethod"]?["type"]?.string ?? ""
-    rules = (spec?["rules"]?.array ?? []).map(Self.rule)
+    level = spec.priorityLevelConfiguration.name
+    precedence = spec.matchingPrecedence == 0 ? 1000 : spec.matchingPrecedence
+    distinguisher = spec.distinguisherMethod?.type ?? ""
+    rules = spec.rules.map(Self.rule)
     seed = UInt64(CRC32C.checksum(Bytes(name))) << 32
     fields =
       uid.isEmpty
@@ -50,33 +50,24 @@ final class FlowSchema: Sendable {
       ]
   }
 
-  static func level(in spec: JSONValue?) -> String {
-    spec?["priorityLevelConfiguration"]?["name"]?.string ?? ""
-  }
-
-  private static func rule(_ json: JSONValue) -> Rule {
-    func texts(_ value: JSONValue?) -> [String] { (value?.array ?? []).compactMap(\.string) }
+  private static func rule(_ policy: FlowcontrolV1.PolicyRulesWithSubjects) -> Rule {
     var rule = Rule()
-    for subject in json["subjects"]?.array ?? [] {
-      if let name = subject["user"]?["name"]?.string { rule.users.append(name) }
-      if let name = subject["group"]?["name"]?.string { rule.groups.append(name) }
-      guard let name = subject["serviceAccount"]?["name"]?.string,
-        let namespace = subject["serviceAccount"]?["namespace"]?.string
-      else { continue }
-      if name == "*" {
-        rule.userPrefixes.append(UserInfo.serviceAccountName(namespace, ""))
+    for subject in policy.subjects {
+      if let user = subject.user { rule.users.append(user.name) }
+      if let group = subject.group { rule.groups.append(group.name) }
+      guard let account = subject.serviceAccount else { continue }
+      if account.name == "*" {
+        rule.userPrefixes.append(UserInfo.serviceAccountName(account.namespace, ""))
       } else {
-        rule.users.append(UserInfo.serviceAccountName(namespace, name))
+        rule.users.append(UserInfo.serviceAccountName(account.namespace, account.name))
       }
     }
-    rule.resources = (json["resourceRules"]?.array ?? []).map {
+    rule.resources = policy.resourceRules.map {
       ResourceRule(
-        verbs: texts($0["verbs"]), groups: texts($0["apiGroups"]), plurals: texts($0["resources"]),
-        namespaces: texts($0["namespaces"]), isClusterWide: $0["clusterScope"]?.bool == true)
+        verbs: $0.verbs, groups: $0.apiGroups, plurals: $0.resources, namespaces: $0.namespaces,
+        isClusterWide: $0.clusterScope)
     }
-    rule.paths = (json["nonResourceRules"]?.array ?? []).map {
-      (texts($0["verbs"]), texts($0["nonResourceURLs"]))
-    }
+    rule.paths = policy.nonResourceRules.map { ($0.verbs, $0.nonResourceURLs) }
     return rule
   }
 

@@ -1,5 +1,6 @@
 import Base
 import JSON
+import Objects
 
 /// A number of seats, with queues for the requests that find none free
 /// (flowcontrol.apiserver.k8s.io/v1 PriorityLevelConfiguration).
@@ -29,20 +30,24 @@ struct PriorityLevel: Sendable {
     var handSize = 1
     var queueLengthMax = 0
 
-    init(_ spec: JSONValue?) {
-      func number(_ value: JSONValue?, _ range: ClosedRange<Int>) -> Int? {
-        value?.int64.map { min(max(Int($0), range.lowerBound), range.upperBound) }
+    init(_ spec: FlowcontrolV1.PriorityLevelConfigurationSpec) {
+      func number(_ value: Int64?, atMost limit: Int) -> Int? {
+        value.map { min(max(Int($0), 0), limit) }
       }
-      isExempt = spec?["type"] == "Exempt"
-      let bounds = spec?[isExempt ? "exempt" : "limited"]
-      shares = number(bounds?["nominalConcurrencyShares"], 0...1_000_000) ?? (isExempt ? 0 : 30)
-      lendablePercent = number(bounds?["lendablePercent"], 0...100) ?? 0
-      borrowingPercentMax = number(bounds?["borrowingLimitPercent"], 0...1_000_000)
-      guard let response = bounds?["limitResponse"], response["type"] == "Queue" else { return }
-      let queuing = response["queuing"]
-      queueCount = number(queuing?["queues"], 1...10_000_000) ?? 64
-      handSize = min(queueCount, number(queuing?["handSize"], 1...64) ?? 8)
-      queueLengthMax = number(queuing?["queueLengthLimit"], 1...10_000) ?? 50
+      func count(_ value: Int64, default: Int, atMost limit: Int) -> Int {
+        value == 0 ? `default` : min(max(Int(value), 1), limit)
+      }
+      isExempt = spec.type == "Exempt"
+      // An exempt level has a subset of the fields of a limited one.
+      let bounds = (isExempt ? spec.exempt.map { .init($0.json) } : spec.limited) ?? .empty
+      shares = number(bounds.nominalConcurrencyShares, atMost: 1_000_000) ?? (isExempt ? 0 : 30)
+      lendablePercent = number(bounds.lendablePercent, atMost: 100) ?? 0
+      borrowingPercentMax = number(bounds.borrowingLimitPercent, atMost: 1_000_000)
+      guard bounds.limitResponse.type == "Queue" else { return }
+      let queuing = bounds.limitResponse.queuing ?? .empty
+      queueCount = count(queuing.queues, default: 64, atMost: 10_000_000)
+      handSize = min(queueCount, count(queuing.handSize, default: 8, atMost: 64))
+      queueLengthMax = count(queuing.queueLengthLimit, default: 50, atMost: 10_000)
     }
   }
 

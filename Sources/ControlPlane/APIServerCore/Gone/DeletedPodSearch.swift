@@ -83,8 +83,8 @@ enum DeletedPodSearch {
   }
 
   private static func retainsDeletedPods(_ node: StoredObject) -> Bool {
-    let runtime = node.json["status"]?["nodeInfo"]?["containerRuntimeVersion"]?.string
-    return PodLocation.agent(of: node) != nil && runtime?.hasPrefix("hollow") != true
+    let runtime = CoreV1.Node(node).status.nodeInfo.containerRuntimeVersion
+    return PodLocation.agent(of: node) != nil && !runtime.hasPrefix("hollow")
   }
 
   private static func call(to node: StoredObject, _ query: DeletedPodQuery) -> AgentRequest? {
@@ -101,7 +101,7 @@ enum DeletedPodSearch {
     .Event]
   {
     view.events(about: pod.name, in: pod.namespace)
-      .filter { $0.json["involvedObject"]?["uid"]?.string == pod.uid }
+      .filter { CoreV1.Event($0).involvedObject.uid == pod.uid }
       .compactMap { DeletedPod.Event(.object($0.json)) }
   }
 }

@@ -1,5 +1,4 @@
 import Base
-import JSON
 import Objects
 import ReconcilerKit
 
@@ -17,7 +16,7 @@ enum HostService {
     -> (address: String, port: Int)?
   {
     let exception = view[key(.configMap, of: service)]
-    let parts = exception?.json["data"]?[portName]?.string?.split(byte: ":") ?? []
+    let parts = exception.map(CoreV1.ConfigMap.init)?.data[portName]?.split(byte: ":") ?? []
     guard parts.count == 2, let address = IPv4Address(String(parts[0])),
       let port = UInt16(parts[1]),
       !linkLocal.contains(address)
@@ -27,8 +26,8 @@ enum HostService {
 
   /// Returns the bearer token for the Service, from the Secret with the ConfigMap's name.
   static func token(of service: StoredObject, in view: ClusterView) -> String? {
-    let token = view[key(.secret, of: service)]?.json["data"]?["token"]?.string.flatMap(
-      Base64.decode)
+    let secret = view[key(.secret, of: service)].map(CoreV1.Secret.init)
+    let token = secret?.data["token"].flatMap(Base64.decode)
     return token?.array.allSatisfy { $0 > 0x20 && $0 < 0x7F } == true ? token?.text : nil
   }
 

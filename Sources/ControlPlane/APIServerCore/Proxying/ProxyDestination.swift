@@ -1,5 +1,4 @@
 import Base
-import JSON
 import Objects
 import ReconcilerKit
 
@@ -44,8 +43,9 @@ public struct ProxyDestination: Equatable, Sendable {
     }
     usesTLS = scheme == "https"
     if kind == .pod {
-      guard let address = Self.address(of: object) else { throw .badRequest("address not allowed") }
-      let defaultPort = Self.firstPort(of: object) ?? (usesTLS ? 443 : 80)
+      let pod = CoreV1.Pod(object)
+      guard let address = Self.address(of: pod) else { throw .badRequest("address not allowed") }
+      let defaultPort = Self.firstPort(of: pod) ?? (usesTLS ? 443 : 80)
       guard let port = requestedPort.isEmpty ? defaultPort : Int(requestedPort),
         (1...65_535).contains(port)
       else {
@@ -65,16 +65,15 @@ public struct ProxyDestination: Equatable, Sendable {
     }
   }
 
-  private static func address(of pod: StoredObject) -> String? {
-    guard let text = pod.json["status"]?["podIP"]?.string, let address = IPv4Address(text),
+  private static func address(of pod: CoreV1.Pod) -> String? {
+    guard let address = IPv4Address(pod.status.podIP),
       !forbiddenRanges.contains(where: { $0.contains(address) })
     else { return nil }
     return address.description
   }
 
-  private static func firstPort(of pod: StoredObject) -> Int? {
-    let ports = (pod.json["spec"]?["containers"]?.array ?? []).flatMap { $0["ports"]?.array ?? [] }
-    return ports.first?["containerPort"]?.int64.map { Int($0) }
+  private static func firstPort(of pod: CoreV1.Pod) -> Int? {
+    pod.spec.containers.flatMap(\.ports).first.map { Int($0.containerPort) }
   }
 
   /// Resolves a port name or number to the name of the Service's port.
@@ -82,11 +81,10 @@ public struct ProxyDestination: Equatable, Sendable {
     -> String
   {
     guard let number = Int64(requestedPort) else { return requestedPort }
-    let ports = service.json["spec"]?["ports"]?.array ?? []
-    guard let port = ports.first(where: { $0["port"]?.int64 == number }) else {
+    guard let port = CoreV1.Service(service).spec.ports.first(where: { $0.port == number }) else {
       throw unavailable("no service port \(number) found for service \"\(service.meta.name)\"")
     }
-    return port["name"]?.string ?? ""
+    return port.name
   }
 
   /// Returns the ready endpoints that are pods in the Service's namespace. Otherwise, anyone who
@@ -97,18 +95,17 @@ public struct ProxyDestination: Equatable, Sendable {
     let namespace = service.meta.namespace
     let listed = view[ObjectKey(.endpoints, namespace: namespace, name: service.meta.name)]
     var found: [(address: String, port: Int)] = []
-    for subset in listed?.json["subsets"]?.array ?? [] {
-      let port = subset["ports"]?.array?.first { $0["name"]?.string ?? "" == portName }
-      guard let number = port?["port"]?.int64 else { continue }
-      for endpoint in subset["addresses"]?.array ?? [] {
-        guard let name = endpoint["targetRef"]?["name"]?.string,
-          let pod = view[ObjectKey(.pod, namespace: namespace, name: name)],
-          let address = address(of: pod), let listed = endpoint["ip"]?.string
+    for subset in listed.map(CoreV1.Endpoints.init)?.subsets ?? [] {
+      guard let port = subset.ports.first(where: { $0.name == portName }) else { continue }
+      for endpoint in subset.addresses where !endpoint.ip.isEmpty {
+        guard let name = endpoint.targetRef?.name, !name.isEmpty,
+          let pod = view[ObjectKey(.pod, namespace: namespace, name: name)].map(CoreV1.Pod.init),
+          let address = address(of: pod)
         else { continue }
         // The Endpoints of an IPv6 Service list the pod by its second address.
-        let second = pod.json["status"]?["podIPs"]?[1]?["ip"]?.string
-        guard listed == address || listed == second else { continue }
-        found.append((address, Int(number)))
+        let second = pod.status.podIPs.dropFirst().first?.ip
+        guard endpoint.ip == address || endpoint.ip == second else { continue }
+        found.append((address, Int(port.port)))
       }
     }
     return found

@@ -16,14 +16,15 @@ enum HeartbeatLease {
     _ object: StoredObject, in view: ClusterView, now: WallTime
   ) -> StoredObject {
     guard case .object(let key) = object.key, key.kind == .lease,
-      key.namespace == ClusterView.nodeLeaseNamespace, object.json["spec"]?["renewTime"] == nil,
+      key.namespace == ClusterView.nodeLeaseNamespace,
+      CoordinationV1.Lease(object).spec.renewTime == nil,
       let node = view[ObjectKey(.node, name: key.name)],
       let renewTime = lastHeartbeat(node, now)
     else { return object }
-    var json = object.json
-    json.edit("spec") { $0["renewTime"] = .string(renewTime.rfc3339Micro) }
+    var lease = CoordinationV1.Lease(object)
+    lease.spec.renewTime = renewTime
     return StoredObject(
-      key: object.key, json: json, createRevision: object.createRevision,
+      key: object.key, json: lease.json, createRevision: object.createRevision,
       modRevision: object.modRevision, lease: object.lease)
   }
 
@@ -55,9 +56,7 @@ enum HeartbeatLease {
 
   /// Returns nil for a node that has not reported a Ready condition.
   private static func lastHeartbeat(_ node: StoredObject, _ now: WallTime) -> WallTime? {
-    let conditions = node.json["status"]?["conditions"]?.array ?? []
-    guard let ready = conditions.first(where: { $0["type"] == "Ready" }) else { return nil }
-    guard ready["status"] == "Unknown" else { return now }
-    return ready["lastTransitionTime"]?.string.flatMap(WallTime.init(rfc3339:))
+    guard let ready = CoreV1.Node(node).status.conditions["Ready"] else { return nil }
+    return ready.status == "Unknown" ? ready.lastTransitionTime : now
   }
 }

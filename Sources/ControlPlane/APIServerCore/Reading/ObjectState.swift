@@ -48,7 +48,7 @@ struct ObjectState: Sendable {
     if kind.apiVersion != key.kind.apiVersion {
       AlwaysSerializedFields.kubernetes.complete(&json, of: kind)
     }
-    json.edit("metadata") { $0["resourceVersion"] = .string(String(revision)) }
+    json.metadata.resourceVersion = String(revision)
     return json
   }
 }

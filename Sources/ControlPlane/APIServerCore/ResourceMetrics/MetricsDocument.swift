@@ -79,7 +79,7 @@ struct MetricsDocument {
   private func partial(_ item: MetricsItem, _ version: String) -> JSONValue {
     [
       "kind": "PartialObjectMetadata", "apiVersion": .string("meta.k8s.io/\(version)"),
-      "metadata": item.json["metadata"] ?? [:],
+      "metadata": item.json.metadata.value,
     ]
   }
 

@@ -5,12 +5,16 @@ import Registry
 
 /// Handles SubjectAccessReview and its variants (authorization/v1).
 enum AccessReviewHandler {
+  /// The spec of a self review has a subset of these fields.
+  private typealias Spec = AuthorizationV1.SubjectAccessReviewSpec
+
   /// `user` is the requester for a self review, or nil if the spec names the subject.
   static func verdict(
-    _ object: inout JSONObject, _ review: Review, of user: UserInfo?, _ exchange: Exchange,
+    _ object: JSONObject, _ review: Review, of user: UserInfo?, _ exchange: Exchange,
     _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
-    let spec = object["spec"]?.object ?? JSONObject()
+    var document = AuthorizationV1.SubjectAccessReview(object)
+    let spec = document.spec
     var errors = attributeErrors(spec)
     if user == nil { errors += subjectErrors(spec) }
     if review == .localAccess {
@@ -21,10 +25,8 @@ enum AccessReviewHandler {
     let attributes = attributes(spec)
     let reason = reason(user ?? subject(spec), may: attributes, serving)
     guard reason != nil || exchange.isFresh else { return .refresh }
-    var status: JSONObject = JSONObject([.init(name: "allowed", value: .bool(reason != nil))])
-    if let reason, !reason.isEmpty { status["reason"] = .string(reason) }
-    object["status"] = .object(status)
-    return try Reviews.respond(object, exchange)
+    document.status = .init { ($0.allowed, $0.reason) = (reason != nil, reason ?? "") }
+    return try Reviews.respond(document.json, exchange)
   }
 
   /// Returns why the action is allowed, which may be empty, or nil if it is not allowed.
@@ -37,37 +39,30 @@ enum AccessReviewHandler {
     return authorizer.denialReason(of: attributes, selector: nil) == nil ? "" : nil
   }
 
-  private static func attributes(_ spec: JSONObject) -> AccessAttributes {
-    if let path = spec["nonResourceAttributes"]?.object {
-      return AccessAttributes(
-        verb: path["verb"]?.string ?? "", .path(path["path"]?.string ?? ""))
+  private static func attributes(_ spec: Spec) -> AccessAttributes {
+    if let path = spec.nonResourceAttributes {
+      return AccessAttributes(verb: path.verb, .path(path.path))
     }
-    let requested = spec["resourceAttributes"]
-    return AccessAttributes(
-      verb: requested?["verb"]?.string ?? "",
-      .resource(
-        .init(
-          group: requested?["group"]?.string ?? "", plural: requested?["resource"]?.string ?? "",
-          subresource: requested?["subresource"]?.string ?? "",
-          namespace: requested?["namespace"]?.string ?? "", name: requested?["name"]?.string ?? ""))
-    )
+    let requested = spec.resourceAttributes ?? .empty
+    let resource = AccessAttributes.Resource(
+      group: requested.group, plural: requested.resource, subresource: requested.subresource,
+      namespace: requested.namespace, name: requested.name)
+    return AccessAttributes(verb: requested.verb, .resource(resource))
   }
 
-  private static func subject(_ spec: JSONObject) -> UserInfo {
-    let extra = (spec["extra"]?.object ?? JSONObject()).members.map {
+  private static func subject(_ spec: Spec) -> UserInfo {
+    let extra = (spec.extra?.members ?? []).map {
       UserInfo.Extra(name: $0.name, values: ($0.value.array ?? []).compactMap(\.string))
     }
     return UserInfo(
-      name: spec["user"]?.string ?? "", uid: spec["uid"]?.string ?? "",
-      groups: (spec["groups"]?.array ?? []).compactMap(\.string),
+      name: spec.user, uid: spec.uid, groups: spec.groups,
       extra: extra.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) })
   }
 
   // MARK: - Validation (apis/authorization/validation)
 
-  private static func attributeErrors(_ spec: JSONObject) -> [FieldError] {
-    let path = spec["nonResourceAttributes"]
-    switch (spec["resourceAttributes"], path) {
+  private static func attributeErrors(_ spec: Spec) -> [FieldError] {
+    switch (spec.resourceAttributes, spec.nonResourceAttributes) {
     case (nil, nil):
       return [
         FieldError(
@@ -77,17 +72,15 @@ enum AccessReviewHandler {
     case (_?, let path?):
       return [
         FieldError(
-          path: "spec.nonResourceAttributes", type: .invalid, value: path.text(),
+          path: "spec.nonResourceAttributes", type: .invalid, value: path.value.text(),
           detail: "cannot be specified in combination with resourceAttributes")
       ]
     case (_?, nil), (nil, _?): return []
     }
   }
 
-  private static func subjectErrors(_ spec: JSONObject) -> [FieldError] {
-    guard (spec["user"]?.string ?? "").isEmpty, (spec["groups"]?.array ?? []).isEmpty else {
-      return []
-    }
+  private static func subjectErrors(_ spec: Spec) -> [FieldError] {
+    guard spec.user.isEmpty, spec.groups.isEmpty else { return [] }
     return [
       FieldError(
         path: "spec.user", type: .invalid, value: #""""#,
@@ -95,16 +88,17 @@ enum AccessReviewHandler {
     ]
   }
 
-  private static func localErrors(_ spec: JSONObject, _ namespace: String) -> [FieldError] {
-    if let path = spec["nonResourceAttributes"] {
+  private static func localErrors(_ spec: Spec, _ namespace: String) -> [FieldError] {
+    if let path = spec.nonResourceAttributes {
       return [
         FieldError(
-          path: "spec.nonResourceAttributes", type: .invalid, value: path.text(),
+          path: "spec.nonResourceAttributes", type: .invalid, value: path.value.text(),
           detail: "disallowed on this kind of request")
       ]
     }
-    let specified = spec["resourceAttributes"]?["namespace"]?.string ?? ""
-    guard spec["resourceAttributes"] != nil, specified != namespace else { return [] }
+    guard let specified = spec.resourceAttributes?.namespace, specified != namespace else {
+      return []
+    }
     return [
       FieldError(
         path: "spec.resourceAttributes.namespace", type: .invalid, value: GoText.quoted(specified),
@@ -115,7 +109,7 @@ enum AccessReviewHandler {
   private static func checkNamespace(
     _ object: JSONObject, _ exchange: Exchange
   ) throws(APIStatus) {
-    let specified = object["metadata"]?["namespace"]?.string ?? ""
+    let specified = object.metadata.namespace
     guard !specified.isEmpty, specified != exchange.info.resource?.namespace else { return }
     throw .badRequest(
       "namespace does not match: must be equal to the namespace of the request")

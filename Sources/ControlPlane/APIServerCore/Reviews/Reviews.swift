@@ -26,15 +26,16 @@ enum Reviews {
     var object = decoded.object
     switch review {
     case .selfAccess:
-      return try AccessReviewHandler.verdict(&object, review, of: user, exchange, serving)
+      return try AccessReviewHandler.verdict(object, review, of: user, exchange, serving)
     case .access, .localAccess:
-      return try AccessReviewHandler.verdict(&object, review, of: nil, exchange, serving)
+      return try AccessReviewHandler.verdict(object, review, of: nil, exchange, serving)
     case .selfRules: return try RulesReview.verdict(&object, of: user, exchange, serving)
     case .selfUser:
       object["status"] = ["userInfo": user.json]
       return try respond(object, exchange)
     case .token: return try TokenReview.verdict(&object, exchange, serving)
-    case .tokenRequest: return try TokenRequestHandler.verdict(&object, exchange, serving, &context)
+    case .tokenRequest:
+      return try TokenRequestHandler.verdict(.init(object), exchange, serving, &context)
     }
   }
 
@@ -46,12 +47,12 @@ enum Reviews {
       preconditionFailure("how it is shown is known before it is looked at")
     }
     var object = object
-    object.edit("metadata") { $0["resourceVersion"] = nil }
+    object.metadata.resourceVersion = ""
     if case .partial(let version) = representation.form {
       object = JSONObject([
         .init(name: "kind", value: "PartialObjectMetadata"),
         .init(name: "apiVersion", value: .string("meta.k8s.io/\(version)")),
-        .init(name: "metadata", value: object["metadata"] ?? .object(JSONObject())),
+        .init(name: "metadata", value: object.metadata.value),
       ])
     }
     return .respond(representation.response(.created, document: object))

@@ -12,7 +12,7 @@ enum TokenRequestHandler {
   private static let secondsMax: Int64 = 1 << 32
 
   static func verdict(
-    _ object: inout JSONObject, _ exchange: Exchange, _ serving: ServerContext,
+    _ request: AuthenticationV1.TokenRequest, _ exchange: Exchange, _ serving: ServerContext,
     _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction {
     guard let requested = exchange.info.resource else {
@@ -21,7 +21,7 @@ enum TokenRequestHandler {
     if case .sign(let claims)? = exchange.pendingShellRequest,
       case .shell(let shellResponse)? = exchange.lastResult
     {
-      return try respond(&object, claims, shellResponse, requested, exchange)
+      return try respond(to: request, claims, shellResponse, requested, exchange)
     }
     // A token must refer to objects that currently exist.
     guard exchange.isFresh else { return .refresh }
@@ -29,23 +29,22 @@ enum TokenRequestHandler {
     guard let account = serving.view[key] else {
       throw APIStatus(.notFound(.serviceAccount, name: requested.name))
     }
-    try checkIdentity(object, requested)
-    let spec = defaultedSpec(object, serving.settings)
-    let seconds = spec["expirationSeconds"]?.int64 ?? secondsDefault
+    try checkIdentity(request.metadata, requested)
+    let spec = defaultedSpec(request, serving.settings)
+    let seconds = spec.expirationSeconds ?? secondsDefault
     let errors = errors(seconds)
     guard errors.isEmpty else {
       throw Reviews.invalid(.tokenRequest, errors, name: requested.name)
     }
     let now = serving.now.milliseconds / 1000
     var claims = ServiceAccountClaims(
-      issuer: serving.settings.issuer,
-      audiences: (spec["audiences"]?.array ?? []).compactMap(\.string), from: now,
+      issuer: serving.settings.issuer, audiences: spec.audiences, from: now,
       until: now + seconds, id: ObjectNames.uid(&context.random), namespace: requested.namespace,
       account: .init(account))
-    let reference = spec["boundObjectRef"]?.object
+    let reference = spec.boundObjectRef
     if let reference { try bind(&claims, to: reference, serving.view) }
     if let user = exchange.user, let restriction = NodeRestriction(user, serving) {
-      try restriction.check(claims, boundTo: reference?["uid"]?.string ?? "")
+      try restriction.check(claims, boundTo: reference?.uid ?? "")
       try restriction.check(audiencesOf: claims, defaults: serving.settings.audiences) { audience in
         let resource = AccessAttributes.Resource(
           plural: audience, namespace: requested.namespace, name: requested.name)
@@ -58,14 +57,12 @@ enum TokenRequestHandler {
   }
 
   /// Returns the spec with defaults applied (apis/authentication defaults).
-  static func defaultedSpec(_ object: JSONObject, _ settings: APISettings) -> JSONObject {
-    var spec = object["spec"]?.object ?? JSONObject()
-    if (spec["audiences"]?.array ?? []).isEmpty {
-      spec["audiences"] = .strings(settings.audiences)
-    }
-    if spec["expirationSeconds"]?.int64 == nil {
-      spec["expirationSeconds"] = .number(secondsDefault)
-    }
+  static func defaultedSpec(_ request: AuthenticationV1.TokenRequest, _ settings: APISettings)
+    -> AuthenticationV1.TokenRequestSpec
+  {
+    var spec = request.spec
+    if spec.audiences.isEmpty { spec.audiences = settings.audiences }
+    spec.expirationSeconds = spec.expirationSeconds ?? secondsDefault
     return spec
   }
 
@@ -85,14 +82,13 @@ enum TokenRequestHandler {
   }
 
   private static func checkIdentity(
-    _ object: JSONObject, _ requested: RequestInfo.ResourceRequest
+    _ metadata: MetaV1.ObjectMeta, _ requested: RequestInfo.ResourceRequest
   ) throws(APIStatus) {
-    let name = object["metadata"]?["name"]?.string ?? ""
+    let (name, namespace) = (metadata.name, metadata.namespace)
     guard name.isEmpty || name == requested.name else {
       throw .badRequest(
         "the name of the object (\(name)) does not match the name on the URL (\(requested.name))")
     }
-    let namespace = object["metadata"]?["namespace"]?.string ?? ""
     guard namespace.isEmpty || namespace == requested.namespace else {
       throw .badRequest(
         "the namespace of the provided object does not match the namespace sent on the request")
@@ -102,11 +98,10 @@ enum TokenRequestHandler {
   // MARK: - The bound object
 
   private static func bind(
-    _ claims: inout ServiceAccountClaims, to reference: JSONObject, _ view: ClusterView
+    _ claims: inout ServiceAccountClaims, to reference: AuthenticationV1.BoundObjectReference,
+    _ view: ClusterView
   ) throws(APIStatus) {
-    let name = reference["name"]?.string ?? ""
-    let version = reference["apiVersion"]?.string ?? ""
-    let kindName = reference["kind"]?.string ?? ""
+    let (name, version, kindName) = (reference.name, reference.apiVersion, reference.kind)
     func find(_ kind: Kind) throws(APIStatus) -> StoredObject {
       let namespace = kind.isNamespaced ? claims.namespace : ""
       guard let object = view[ObjectKey(kind, namespace: namespace, name: name)] else {
@@ -118,7 +113,7 @@ enum TokenRequestHandler {
     switch (version, kindName) {
     case ("v1", "Pod"):
       object = try find(.pod)
-      guard object.json["spec"]?["serviceAccountName"]?.string == claims.account.name else {
+      guard CoreV1.Pod(object).spec.serviceAccountName == claims.account.name else {
         throw .badRequest(
           "cannot bind token for serviceaccount \(GoText.quoted(claims.account.name)) to pod "
             + "running with different serviceaccount name.")
@@ -137,7 +132,7 @@ enum TokenRequestHandler {
       throw .badRequest(
         "cannot bind token to object of type \(group)/\(parts.last ?? ""), Kind=\(kindName)")
     }
-    let uid = reference["uid"]?.string ?? ""
+    let uid = reference.uid
     guard uid.isEmpty || uid == object.meta.uid else {
       throw APIStatus(
         409, "Conflict",
@@ -161,7 +156,7 @@ enum TokenRequestHandler {
   // MARK: - Responses
 
   private static func respond(
-    _ object: inout JSONObject, _ claims: Bytes, _ shellResponse: ShellResponse,
+    to request: AuthenticationV1.TokenRequest, _ claims: Bytes, _ shellResponse: ShellResponse,
     _ requested: RequestInfo.ResourceRequest, _ exchange: Exchange
   ) throws(APIStatus) -> HandlerAction {
     guard let claims = ServiceAccountClaims(claims) else {
@@ -174,20 +169,17 @@ enum TokenRequestHandler {
     case .verified, .metrics, .usage, .called:
       preconditionFailure("who asks for a signature is told of one")
     }
-    object.edit("metadata") { meta in
-      meta["name"] = .string(requested.name)
-      meta["namespace"] = .string(requested.namespace)
-      meta["creationTimestamp"] = .string(exchange.arrived.wall.rfc3339)
+    var response = request
+    response.metadata.name = requested.name
+    response.metadata.namespace = requested.namespace
+    response.metadata.creationTimestamp = exchange.arrived.wall
+    response.spec.audiences = claims.audiences
+    response.spec.expirationSeconds = claims.expires - claims.issuedAt
+    if response.spec.boundObjectRef == nil { response.spec.json["boundObjectRef"] = .some(.null) }
+    response.status = .init {
+      $0.token = token
+      $0.expirationTimestamp = WallTime(milliseconds: claims.expires * 1000)
     }
-    object.edit("spec") { spec in
-      spec["audiences"] = .strings(claims.audiences)
-      spec["expirationSeconds"] = .number(claims.expires - claims.issuedAt)
-      if spec["boundObjectRef"] == nil { spec["boundObjectRef"] = .some(.null) }
-    }
-    object["status"] = [
-      "token": .string(token),
-      "expirationTimestamp": .string(WallTime(milliseconds: claims.expires * 1000).rfc3339),
-    ]
-    return try Reviews.respond(object, exchange)
+    return try Reviews.respond(response.json, exchange)
   }
 }

@@ -1,5 +1,4 @@
 import Base
-import JSON
 import Objects
 
 /// Explains from the pod's status why a container has no log, with the kubelet's messages
@@ -16,24 +15,28 @@ struct MissingLog {
   /// Nil if a log exists, or if only the node can determine that.
   var reason: String? {
     let subject = "container \(GoText.quoted(container)) in pod \(GoText.quoted(pod.meta.name))"
-    let status = status
-    let state = status?["state"]
-    let last = status?["lastState"]?["terminated"]
+    let pod = CoreV1.Pod(pod)
+    let status = pod.status.allContainerStatuses.first { $0.name == container }
+    let (state, last) = (status?.state, status?.lastState.terminated)
     if previous {
       return last == nil ? "previous terminated \(subject) not found" : nil
     }
-    if state?["running"] != nil || last != nil { return nil }
-    if let end = state?["terminated"] {
+    if state?.running != nil || last != nil { return nil }
+    if let end = state?.terminated {
       // A container that never started has no start time.
-      let hasRun = end["startedAt"]?.string != nil || end["containerID"]?.string != nil
+      let hasRun = end.startedAt != nil || !end.containerID.isEmpty
       return hasRun ? nil : "\(subject) is terminated"
     }
-    guard status == nil || state?["waiting"] != nil else {
+    guard status == nil || state?.waiting != nil else {
       return "\(subject) is waiting to start - no logs yet"
     }
-    if status == nil, isPodFinished { return "\(subject) is not available" }
-    let reason = state?["waiting"]?["reason"]?.string ?? initialReason
-    return "\(subject) is waiting to start: \(Self.text(of: reason))"
+    let isFinished = ["Succeeded", "Failed"].contains(pod.status.phase)
+    if status == nil, isFinished { return "\(subject) is not available" }
+    // The default is that of the kubelet's convertToAPIContainerStatuses.
+    let defaultReason = pod.spec.initContainers.isEmpty ? "ContainerCreating" : "PodInitializing"
+    let reason = state?.waiting?.reason ?? ""
+    return
+      "\(subject) is waiting to start: \(Self.text(of: reason.isEmpty ? defaultReason : reason))"
   }
 
   private static func text(of reason: String) -> String {
@@ -42,24 +45,5 @@ struct MissingLog {
     case "ImagePullBackOff": "trying and failing to pull image"
     default: reason
     }
-  }
-
-  private var status: JSONValue? {
-    for list in ["containerStatuses", "initContainerStatuses", "ephemeralContainerStatuses"] {
-      let statuses = pod.json["status"]?[list]?.array ?? []
-      if let found = statuses.first(where: { $0["name"]?.string == container }) { return found }
-    }
-    return nil
-  }
-
-  private var isPodFinished: Bool {
-    ["Succeeded", "Failed"].contains(pod.json["status"]?["phase"]?.string)
-  }
-
-  /// The waiting reason of a container without a reported status (kubelet
-  /// convertToAPIContainerStatuses).
-  private var initialReason: String {
-    (pod.json["spec"]?["initContainers"]?.array ?? []).isEmpty
-      ? "ContainerCreating" : "PodInitializing"
   }
 }

@@ -1,4 +1,3 @@
-import JSON
 import Objects
 import ReconcilerKit
 
@@ -9,13 +8,10 @@ enum PodLocation {
     _ requested: String, of pod: StoredObject
   ) throws(APIStatus) -> String {
     let name = pod.meta.name
-    let spec = pod.json["spec"]
-    let main = names(spec?["containers"])
-    let initContainers = names(spec?["initContainers"])
+    let spec = CoreV1.Pod(pod).spec
+    let (main, initContainers) = (spec.containers.map(\.name), spec.initContainers.map(\.name))
     guard requested.isEmpty else {
-      if (main + initContainers + names(spec?["ephemeralContainers"])).contains(requested) {
-        return requested
-      }
+      if spec.allContainers.contains(where: { $0.name == requested }) { return requested }
       throw .badRequest("container \(requested) is not valid for pod \(name)")
     }
     if main.count == 1 { return main[0] }
@@ -25,10 +21,6 @@ enum PodLocation {
       text += " or one of the init containers: [\(initContainers.joined(separator: " "))]"
     }
     throw .badRequest(text)
-  }
-
-  private static func names(_ containers: JSONValue?) -> [String] {
-    (containers?.array ?? []).compactMap { $0["name"]?.string }
   }
 
   /// Returns the address of a node agent. `feature` is the requested feature, for the error
@@ -48,12 +40,11 @@ enum PodLocation {
 
   /// Nil for an agent that has no port.
   static func agent(of node: StoredObject) -> (address: String, port: Int)? {
-    let status = node.json["status"]
-    let addresses = status?["addresses"]?.array ?? []
-    let port = status?["daemonEndpoints"]?["kubeletEndpoint"]?["Port"]?.int64 ?? 0
-    guard let address = addresses.first(where: { $0["type"]?.string == "InternalIP" })?["address"],
-      let text = address.string, (1...65_535).contains(port)
+    let status = CoreV1.Node(node).status
+    let port = status.daemonEndpoints.kubeletEndpoint.Port
+    guard let address = status.addresses.first(where: { $0.type == "InternalIP" })?.address,
+      !address.isEmpty, (1...65_535).contains(port)
     else { return nil }
-    return (text, Int(port))
+    return (address, Int(port))
   }
 }

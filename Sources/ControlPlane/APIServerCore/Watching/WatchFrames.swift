@@ -76,25 +76,20 @@ struct WatchStyle: Hashable, Sendable {
   /// Encodes a bookmark: all events up to `revision` have been sent. `marksInitialEnd` also marks
   /// the end of the initial events.
   func bookmark(at revision: Int64, marksInitialEnd: Bool, columns: Bool) -> Bytes {
-    var metadata = JSONObject()
-    metadata["resourceVersion"] = .string(String(revision))
-    if marksInitialEnd { metadata["annotations"] = ["k8s.io/initial-events-end": "true"] }
-    var object = JSONObject()
+    var metadata = MetaV1.ObjectMeta { $0.resourceVersion = String(revision) }
+    if marksInitialEnd { metadata.annotations["k8s.io/initial-events-end"] = "true" }
+    var object = AnyKind.Object.empty
     switch representation.form {
     case .full:
-      object["kind"] = .string(kind.name)
-      object["apiVersion"] = .string(kind.apiVersion)
-      object["metadata"] = .object(metadata)
+      (object.kind, object.apiVersion, object.metadata) = (kind.name, kind.apiVersion, metadata)
     case .partial(let version):
-      object["kind"] = "PartialObjectMetadata"
-      object["apiVersion"] = .string("meta.k8s.io/\(version)")
-      object["metadata"] = .object(metadata)
+      (object.kind, object.apiVersion) = ("PartialObjectMetadata", "meta.k8s.io/\(version)")
+      object.metadata = metadata
     case .table(let version):
-      object["kind"] = "Table"
-      object["apiVersion"] = .string("meta.k8s.io/\(version)")
-      object["metadata"] = ["resourceVersion": .string(String(revision))]
+      (object.kind, object.apiVersion) = ("Table", "meta.k8s.io/\(version)")
+      object.metadata.resourceVersion = String(revision)
       let definitions = TableDocument(representation, kind).columns
-      object["columnDefinitions"] = columns ? definitions : .null
+      object.json["columnDefinitions"] = columns ? definitions : .null
       // Clients look for the annotation in the object of the only row.
       let cells = (definitions.array ?? []).map {
         $0["type"] == "integer" ? JSONValue.number(Int64(0)) : ""
@@ -105,12 +100,12 @@ struct WatchStyle: Hashable, Sendable {
         row["object"] = [
           "kind": includesFullObject ? .string(kind.name) : "PartialObjectMetadata",
           "apiVersion": .string(includesFullObject ? kind.apiVersion : "meta.k8s.io/\(version)"),
-          "metadata": .object(metadata),
+          "metadata": metadata.value,
         ]
       }
-      object["rows"] = [.object(row)]
+      object.json["rows"] = [.object(row)]
     }
-    return frame("BOOKMARK", .object(object))
+    return frame("BOOKMARK", object.value)
   }
 
   func error(_ status: APIStatus) -> Bytes { frame("ERROR", status.json) }

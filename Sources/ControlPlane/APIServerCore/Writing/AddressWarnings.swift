@@ -6,56 +6,55 @@ import Objects
 /// canonical form (api/service/warnings.go, api/pod/warnings.go, api/networkpolicy/warnings.go).
 enum AddressWarnings {
   /// `path` is the field path of the spec in its object.
-  static func pod(_ spec: JSONObject, at path: String) -> [String] {
-    addressWarnings(spec["dnsConfig"]?["nameservers"], at: "\(path).dnsConfig.nameservers")
-      + elements(spec["hostAliases"], at: "\(path).hostAliases").flatMap { alias, path in
-        AddressSyntax.warnings(alias["ip"]?.string ?? "", at: "\(path).ip")
+  static func pod(_ spec: CoreV1.PodSpec, at path: String) -> [String] {
+    addressWarnings(spec.dnsConfig?.nameservers ?? [], at: "\(path).dnsConfig.nameservers")
+      + spec.hostAliases.withPaths("\(path).hostAliases").flatMap { alias, path in
+        AddressSyntax.warnings(alias.ip, at: "\(path).ip")
       }
   }
 
-  static func service(_ spec: JSONValue?) -> [String] {
-    let networks = elements(
-      spec?["loadBalancerSourceRanges"], at: "spec.loadBalancerSourceRanges")
-    return addressWarnings(
-      spec?["clusterIPs"] ?? spec?["clusterIP"].map { [$0] }, at: "spec.clusterIPs")
-      + externalAddresses(spec?["externalIPs"])
-      + AddressSyntax.warnings(spec?["loadBalancerIP"]?.string ?? "", at: "spec.loadBalancerIP")
-      + networks.flatMap { AddressSyntax.networkWarnings($0.string ?? "", at: $1) }
+  static func service(_ spec: CoreV1.ServiceSpec) -> [String] {
+    let clusterIPs = spec.json["clusterIPs"] == nil ? [spec.clusterIP] : spec.clusterIPs
+    return addressWarnings(clusterIPs, at: "spec.clusterIPs") + externalAddresses(spec.externalIPs)
+      + AddressSyntax.warnings(spec.loadBalancerIP, at: "spec.loadBalancerIP")
+      + networkWarnings(spec.loadBalancerSourceRanges, at: "spec.loadBalancerSourceRanges")
   }
 
   /// Anyone who can set this field can intercept traffic (CVE-2020-8554), so Kubernetes 1.36 warns
   /// about it.
-  private static func externalAddresses(_ list: JSONValue?) -> [String] {
-    guard list?.array?.isEmpty == false else { return [] }
+  private static func externalAddresses(_ list: [String]) -> [String] {
+    guard !list.isEmpty else { return [] }
     return addressWarnings(list, at: "spec.externalIPs")
       + ["spec.externalIPs is deprecated and may no longer be implemented in some clusters"]
   }
 
-  static func networkPolicy(_ spec: JSONValue?) -> [String] {
-    [("ingress", "from"), ("egress", "to")].flatMap { list, peers in
-      elements(spec?[list], at: "spec.\(list)").flatMap { rule, path in
-        elements(rule[peers], at: "\(path).\(peers)").flatMap { peer, path in
-          block(peer["ipBlock"], at: "\(path).ipBlock")
-        }
-      }
+  static func networkPolicy(_ spec: NetworkingV1.NetworkPolicySpec) -> [String] {
+    spec.ingress.withPaths("spec.ingress").flatMap { peerWarnings($0.from, at: "\($1).from") }
+      + spec.egress.withPaths("spec.egress").flatMap { peerWarnings($0.to, at: "\($1).to") }
+  }
+
+  private static func peerWarnings(_ peers: [NetworkingV1.NetworkPolicyPeer], at path: String)
+    -> [String]
+  {
+    peers.withPaths(path).flatMap { peer, path in
+      let block = peer.ipBlock ?? .empty
+      return AddressSyntax.networkWarnings(block.cidr, at: "\(path).ipBlock.cidr")
+        + networkWarnings(block.except, at: "\(path).ipBlock.except")
     }
   }
 
-  private static func block(_ block: JSONValue?, at path: String) -> [String] {
-    AddressSyntax.networkWarnings(block?["cidr"]?.string ?? "", at: "\(path).cidr")
-      + elements(block?["except"], at: "\(path).except").flatMap {
-        AddressSyntax.networkWarnings($0.string ?? "", at: $1)
-      }
+  private static func addressWarnings(_ list: [String], at path: String) -> [String] {
+    list.withPaths(path).flatMap { AddressSyntax.warnings($0, at: $1) }
   }
 
-  private static func addressWarnings(_ list: JSONValue?, at path: String) -> [String] {
-    elements(list, at: path).flatMap { AddressSyntax.warnings($0.string ?? "", at: $1) }
+  private static func networkWarnings(_ list: [String], at path: String) -> [String] {
+    list.withPaths(path).flatMap { AddressSyntax.networkWarnings($0, at: $1) }
   }
+}
 
-  /// Returns each element with its field path.
-  private static func elements(
-    _ list: JSONValue?, at path: String
-  ) -> [(JSONValue, String)] {
-    (list?.array ?? []).enumerated().map { ($0.element, "\(path)[\($0.offset)]") }
+extension Array {
+  /// Returns each element with its field path. `path` is that of the list.
+  func withPaths(_ path: String) -> [(element: Element, path: String)] {
+    enumerated().map { ($0.element, "\(path)[\($0.offset)]") }
   }
 }

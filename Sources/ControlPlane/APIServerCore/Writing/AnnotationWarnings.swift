@@ -22,16 +22,17 @@ enum AnnotationWarnings {
   private static func warnings(about object: JSONObject, of kind: Kind) -> [String] {
     // A ReplicaSet carries copies of its Deployment's annotations.
     guard kind != .replicaSet else { return [] }
-    return warnings(in: object["metadata"], at: "metadata", of: kind)
-      + warnings(
-        in: object["spec"]?["template"]?["metadata"], at: "spec.template.metadata", of: .pod)
+    let template = AnyKind.Workload(object).spec.template
+    return warnings(in: object.metadata.annotations, at: "metadata", of: kind)
+      + warnings(in: template.metadata.annotations, at: "spec.template.metadata", of: .pod)
   }
 
-  private static func warnings(in metadata: JSONValue?, at path: String, of kind: Kind) -> [String]
+  private static func warnings(in annotations: StringMap, at path: String, of kind: Kind)
+    -> [String]
   {
-    guard let annotations = metadata?["annotations"] else { return [] }
+    guard !annotations.isEmpty else { return [] }
     return names.compactMap { name in
-      guard let value = annotations[name]?.string, let advice = advice(on: name, value, in: kind)
+      guard let value = annotations[name], let advice = advice(on: name, value, in: kind)
       else { return nil }
       return "\(path).annotations[\(name)]: has no effect; \(advice)"
     }

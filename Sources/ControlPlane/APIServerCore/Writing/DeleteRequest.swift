@@ -18,21 +18,20 @@ struct DeleteRequest: Equatable, Sendable {
     if body.isEmpty {
       try self.init(Self.queryOptions(in: exchange.info.target))
     } else {
-      try self.init(Self.object(exchange.request))
+      try self.init(Self.bodyOptions(in: exchange.request))
     }
   }
 
   /// Parses a DeleteOptions object, such as an Eviction's `deleteOptions`.
-  init(_ json: JSONObject) throws(APIStatus) {
+  init(_ requested: MetaV1.DeleteOptions) throws(APIStatus) {
     var errors: [FieldError] = []
-    let dryRun = (json["dryRun"]?.array ?? []).compactMap(\.string)
-    isDryRun = !dryRun.isEmpty
-    if let error = WriteOptions.dryRunError(dryRun) { errors.append(error) }
-    options.gracePeriodSeconds = json["gracePeriodSeconds"]?.int64
-    uid = json["preconditions"]?["uid"]?.string
-    resourceVersion = json["preconditions"]?["resourceVersion"]?.string
-    let orphans = json["orphanDependents"]?.bool
-    if let policy = json["propagationPolicy"]?.string {
+    isDryRun = !requested.dryRun.isEmpty
+    if let error = WriteOptions.dryRunError(requested.dryRun) { errors.append(error) }
+    options.gracePeriodSeconds = requested.gracePeriodSeconds
+    uid = requested.preconditions?.uid
+    resourceVersion = requested.preconditions?.resourceVersion
+    let orphans = requested.orphanDependents
+    if let policy = requested.propagationPolicy {
       if orphans != nil {
         errors.append(
           FieldError(
@@ -74,26 +73,28 @@ struct DeleteRequest: Equatable, Sendable {
     ]
   }
 
-  private static func object(_ request: APIRequest) throws(APIStatus) -> JSONObject {
+  private static func bodyOptions(in request: APIRequest) throws(APIStatus) -> MetaV1.DeleteOptions
+  {
     let kind = Kind(
       group: "", version: "v1", name: "DeleteOptions", plural: "", isNamespaced: false)
     let reader = RequestBody(kind: kind, validation: .ignore, isOptions: true)
-    return try reader.decode(request).object
+    return MetaV1.DeleteOptions(try reader.decode(request).object)
   }
 
   /// Converts the query parameters to a DeleteOptions object.
-  private static func queryOptions(in target: APIRequestTarget) throws(APIStatus) -> JSONObject {
-    var object = JSONObject()
-    let dryRun = target.values(of: "dryRun")
-    if !dryRun.isEmpty { object["dryRun"] = .strings(dryRun) }
+  private static func queryOptions(in target: APIRequestTarget) throws(APIStatus)
+    -> MetaV1.DeleteOptions
+  {
+    var options = MetaV1.DeleteOptions.empty
+    options.dryRun = target.values(of: "dryRun")
     if let text = target["gracePeriodSeconds"] {
       guard let seconds = Int64(text) else {
         throw .badRequest("strconv.ParseInt: parsing \"\(text)\": invalid syntax")
       }
-      object["gracePeriodSeconds"] = .number(seconds)
+      options.gracePeriodSeconds = seconds
     }
-    if let policy = target["propagationPolicy"] { object["propagationPolicy"] = .string(policy) }
-    if let orphans = target.flag("orphanDependents") { object["orphanDependents"] = .bool(orphans) }
-    return object
+    options.propagationPolicy = target["propagationPolicy"]
+    options.orphanDependents = target.flag("orphanDependents")
+    return options
   }
 }

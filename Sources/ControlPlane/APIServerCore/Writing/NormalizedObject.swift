@@ -55,7 +55,7 @@ struct NormalizedObject: Equatable, Sendable {
           path: field, type: .invalid, value: GoText.quoted(actual), detail: "must be \(expected)")
     }
     guard errors.isEmpty else {
-      throw APIStatus(.invalid(kind, name: object["metadata"]?["name"]?.string ?? "", errors))
+      throw APIStatus(.invalid(kind, name: object.metadata.name, errors))
     }
   }
 }

@@ -32,9 +32,7 @@ struct ObjectResponse: Sendable {
 
   private func document(_ json: JSONObject, revision: Int64) -> APIResponse {
     var shown = aspect.clientView(json, target)
-    shown.edit("metadata") {
-      $0["resourceVersion"] = revision > 0 ? .string(String(revision)) : nil
-    }
+    shown.metadata.resourceVersion = revision > 0 ? String(revision) : ""
     return representation.response(status, document: shown)
   }
 }

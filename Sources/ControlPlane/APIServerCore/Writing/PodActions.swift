@@ -13,9 +13,8 @@ extension WriteRequest {
   mutating func bind(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange)
     let binding = try decodeAction(.bindingBody, &exchange, options)
-    if let uid = binding["metadata"]?["uid"]?.string, !uid.isEmpty,
-      let current, uid != current.meta.uid
-    {
+    let uid = binding.metadata.uid
+    if !uid.isEmpty, let current, uid != current.meta.uid {
       throw APIStatus(
         .conflict(
           Kind(group: "", version: "v1", name: "", plural: "pods/binding", isNamespaced: true),
@@ -23,8 +22,8 @@ extension WriteRequest {
           reason: "Precondition failed: UID in precondition: \(uid), "
             + "UID in object meta: \(current.meta.uid)"))
     }
-    let kind = binding["target"]?["kind"]?.string ?? ""
-    let node = binding["target"]?["name"]?.string ?? ""
+    let reference = CoreV1.ObjectReference(value: binding["target"])
+    let (kind, node) = (reference.kind, reference.name)
     var errors: [FieldError] = []
     if !kind.isEmpty, kind != "Node" {
       errors.append(
@@ -52,7 +51,7 @@ extension WriteRequest {
     exchange.warnings = decoded.warnings
     var object = decoded.object
     try ensureNamespace(&object)
-    guard object["metadata"]?["name"]?.string == target.name else {
+    guard object.metadata.json["name"]?.string == target.name else {
       throw .badRequest("name in URL does not match name in \(kind.name) object")
     }
     return object
@@ -84,7 +83,7 @@ extension WriteRequest {
   mutating func evict(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange)
     let eviction = try decodeAction(.eviction, &exchange, options)
-    let request = try DeleteRequest(eviction["deleteOptions"]?.object ?? JSONObject())
+    let request = try DeleteRequest(MetaV1.DeleteOptions(value: eviction["deleteOptions"]))
     // A Txn cannot assert that a pod has no budget, so the view must contain every budget.
     guard exchange.isFresh else { return .refresh }
     let pod = try existing()

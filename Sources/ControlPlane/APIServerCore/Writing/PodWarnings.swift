@@ -6,16 +6,16 @@ import Objects
 /// (pkg/api/pod warnings.go): deprecated labels, annotations and volumes, selectors that match
 /// nothing, and duplicate values.
 struct PodWarnings {
-  private let spec: JSONObject
-  private let annotations: JSONObject
+  private let spec: CoreV1.PodSpec
+  private let annotations: StringMap
   /// The field paths of the spec and the metadata, such as `spec.template.spec`.
   private let fieldPath: String
   private let metadata: String
 
   /// `path` is the field path of the spec.
-  init(_ template: JSONValue?, spec: JSONObject, at path: [String]) {
-    self.spec = spec
-    annotations = template?["metadata"]?["annotations"]?.object ?? JSONObject()
+  init(_ template: CoreV1.PodTemplateSpec, at path: [String]) {
+    spec = template.spec
+    annotations = template.metadata.annotations
     fieldPath = path.joined(separator: ".")
     metadata = (path.dropLast() + ["metadata"]).joined(separator: ".")
   }
@@ -23,8 +23,9 @@ struct PodWarnings {
   /// The warnings before and after those about containers, in Kubernetes' order.
   var leading: [String] {
     labels + spreads + deprecatedAnnotations + volumes
-      + duplicates("hostAliases", "ip") + duplicates("imagePullSecrets", "name") + emptySecrets
-      + podProfile
+      + duplicates(spec.hostAliases.map(\.ip), in: "hostAliases", field: "ip")
+      + duplicates(spec.imagePullSecrets.map(\.name), in: "imagePullSecrets", field: "name")
+      + emptySecrets + podProfile
   }
 
   var trailing: [String] { grace + affinities }
@@ -48,64 +49,55 @@ struct PodWarnings {
   ]
 
   private var labels: [String] {
-    let names = (spec["nodeSelector"]?.object?.members ?? []).map(\.name).sorted()
+    let names = spec.nodeSelector.entries.map(\.name).sorted()
     let selected = names.compactMap { name in
       Self.deprecatedLabels[name].map { "\(fieldPath).nodeSelector[\(name)]: \($0)" }
     }
-    let affinity = spec["affinity"]?["nodeAffinity"]
-    let required = "requiredDuringSchedulingIgnoredDuringExecution"
-    let preferred = "preferredDuringSchedulingIgnoredDuringExecution"
-    let start = "\(fieldPath).affinity.nodeAffinity"
+    let affinity = spec.affinity?.nodeAffinity ?? .empty
+    let required = affinity.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []
+    let path = "\(fieldPath).affinity.nodeAffinity"
     let terms =
-      elements(affinity?[required]?["nodeSelectorTerms"]).map {
-        ($0.element, "\(start).\(required).nodeSelectorTerms[\($0.offset)]")
-      }
-      + elements(affinity?[preferred]).map {
-        ($0.element["preference"] ?? .null, "\(start).\(preferred)[\($0.offset)].preference")
-      }
-    return selected
-      + terms.flatMap { term, fieldPath in
-        elements(term["matchExpressions"]).compactMap { index, expression in
-          Self.deprecatedKeyWarning(
-            expression["key"], at: "\(fieldPath).matchExpressions[\(index)].key")
-        }
-      }
+      required.withPaths("\(path).\(Self.required).nodeSelectorTerms")
+      + affinity.preferredDuringSchedulingIgnoredDuringExecution.withPaths(
+        "\(path).\(Self.preferred)"
+      ).map { ($0.preference, "\($1).preference") }
+    let expressions = terms.flatMap { $0.matchExpressions.withPaths("\($1).matchExpressions") }
+    return selected + expressions.compactMap { Self.deprecatedKeyWarning($0.key, at: "\($1).key") }
   }
 
-  private static func deprecatedKeyWarning(_ key: JSONValue?, at fieldPath: String) -> String? {
-    guard let key = key?.string, let text = deprecatedLabels[key] else { return nil }
-    return "\(fieldPath): \(key) is \(text)"
-  }
-
-  private func elements(_ list: JSONValue?) -> [(offset: Int, element: JSONValue)] {
-    Array((list?.array ?? []).enumerated())
+  private static func deprecatedKeyWarning(_ key: String, at fieldPath: String) -> String? {
+    deprecatedLabels[key].map { "\(fieldPath): \(key) is \($0)" }
   }
 
   // MARK: - Selectors
 
   private static let noPods = "a null labelSelector results in matching no pod"
+  private static let required = "requiredDuringSchedulingIgnoredDuringExecution"
+  private static let preferred = "preferredDuringSchedulingIgnoredDuringExecution"
 
   private var spreads: [String] {
-    elements(spec["topologySpreadConstraints"]).flatMap { index, constraint in
-      let fieldPath = "\(fieldPath).topologySpreadConstraints[\(index)]"
-      return [
-        Self.deprecatedKeyWarning(constraint["topologyKey"], at: "\(fieldPath).topologyKey"),
-        constraint["labelSelector"]?.object == nil
-          ? "\(fieldPath).labelSelector: \(Self.noPods)" : nil,
+    spec.topologySpreadConstraints.withPaths("\(fieldPath).topologySpreadConstraints").flatMap {
+      constraint, path in
+      [
+        Self.deprecatedKeyWarning(constraint.topologyKey, at: "\(path).topologyKey"),
+        constraint.labelSelector == nil ? "\(path).labelSelector: \(Self.noPods)" : nil,
       ].compactMap { $0 }
     }
   }
 
   private var affinities: [String] {
-    ["podAffinity", "podAntiAffinity"].flatMap { kind in
-      [("required", ""), ("preferred", ".podAffinityTerm")].flatMap { when, inner in
-        let list = "\(when)DuringSchedulingIgnoredDuringExecution"
-        return elements(spec["affinity"]?[kind]?[list]).compactMap { index, term -> String? in
-          let selector = (inner.isEmpty ? term : term["podAffinityTerm"])?["labelSelector"]
-          guard selector?.object == nil else { return nil }
-          return
-            "\(fieldPath).affinity.\(kind).\(list)[\(index)]\(inner).labelSelector: \(Self.noPods)"
-        }
+    ["podAffinity", "podAntiAffinity"].flatMap { name in
+      // Both have the same fields.
+      let affinity = CoreV1.PodAffinity(value: spec.affinity?.json[name])
+      let path = "\(fieldPath).affinity.\(name)"
+      let terms =
+        affinity.requiredDuringSchedulingIgnoredDuringExecution.withPaths(
+          "\(path).\(Self.required)")
+        + affinity.preferredDuringSchedulingIgnoredDuringExecution.withPaths(
+          "\(path).\(Self.preferred)"
+        ).map { ($0.podAffinityTerm, "\($1).podAffinityTerm") }
+      return terms.filter { $0.element.labelSelector == nil }.map {
+        "\($0.path).labelSelector: \(Self.noPods)"
       }
     }
   }
@@ -133,16 +125,16 @@ struct PodWarnings {
   }
 
   private var podProfile: [String] {
-    guard spec["securityContext"]?["seccompProfile"]?.object == nil else { return [] }
+    guard spec.securityContext?.seccompProfile == nil else { return [] }
     let name = "seccomp.security.alpha.kubernetes.io/pod"
     return [deprecatedAnnotationWarning(name, since: "v1.27+", field: "seccompProfile")].compactMap
     { $0 }
   }
 
-  func profiles(of container: JSONValue) -> [String] {
-    let (name, context) = (container["name"]?.string ?? "", container["securityContext"])
+  func profiles(of container: CoreV1.Container) -> [String] {
+    let (name, context) = (container.name, container.securityContext)
     var warnings: [String] = []
-    if context?["seccompProfile"]?.object == nil {
+    if context?.seccompProfile == nil {
       let seccomp = "container.seccomp.security.alpha.kubernetes.io/\(name)"
       warnings += [deprecatedAnnotationWarning(seccomp, since: "v1.27+", field: "seccompProfile")]
         .compactMap {
@@ -150,8 +142,8 @@ struct PodWarnings {
         }
     }
     let appArmor = AppArmorAnnotation.prefix + name
-    if annotations[appArmor] != nil, context?["appArmorProfile"]?.object == nil,
-      spec["securityContext"]?["appArmorProfile"]?.object == nil
+    if annotations[appArmor] != nil, context?.appArmorProfile == nil,
+      spec.securityContext?.appArmorProfile == nil
     {
       warnings.append(
         "\(metadata).annotations[\(appArmor)]: deprecated since v1.30; "
@@ -173,8 +165,8 @@ struct PodWarnings {
   ]
 
   private var volumes: [String] {
-    elements(spec["volumes"]).flatMap { index, volume in
-      Self.deprecatedVolumes.filter { volume[$0.0]?.object != nil }.map { name, text in
+    spec.volumes.enumerated().flatMap { index, volume in
+      Self.deprecatedVolumes.filter { volume.json[$0.0]?.object != nil }.map { name, text in
         // Kubernetes' warning uses the Go field name here, not the JSON name.
         "\(fieldPath).volumes[\(index)].\(name == "storageos" ? "storageOS" : name): \(text)"
       }
@@ -183,26 +175,25 @@ struct PodWarnings {
 
   // MARK: - Values
 
-  private func duplicates(_ list: String, _ field: String) -> [String] {
+  private func duplicates(_ values: [String], in list: String, field: String) -> [String] {
     var seen: Set<String> = []
-    return elements(spec[list]).compactMap { index, element in
-      let value = element[field]?.string ?? ""
+    return values.enumerated().compactMap { index, value in
       guard !seen.insert(value).inserted else { return nil }
       return "\(fieldPath).\(list)[\(index)].\(field): duplicate \(field) \(GoText.quoted(value))"
     }
   }
 
   private var emptySecrets: [String] {
-    elements(spec["imagePullSecrets"]).filter { ($0.element["name"]?.string ?? "").isEmpty }
+    spec.imagePullSecrets.enumerated().filter(\.element.name.isEmpty)
       .map { "\(fieldPath).imagePullSecrets[\($0.offset)].name: invalid empty name \"\"" }
   }
 
   /// The warning about a negative grace period. Only templates get it: in a Pod, kube-apiserver
   /// replaces the negative value by 1 before it looks for warnings.
   private var grace: [String] {
-    guard fieldPath != "spec", let seconds = spec["terminationGracePeriodSeconds"]?.int64,
-      seconds < 0
-    else { return [] }
+    guard fieldPath != "spec", let seconds = spec.terminationGracePeriodSeconds, seconds < 0 else {
+      return []
+    }
     return [
       "\(fieldPath).terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will "
         + "be treated as 1"

@@ -104,8 +104,7 @@ struct RequestBody {
 
   /// Puts `apiVersion` and `kind` first. Missing values default to those of the path.
   private func setType(of object: inout JSONObject) throws(APIStatus) {
-    let apiVersion = object["apiVersion"]?.string ?? ""
-    let name = object["kind"]?.string ?? ""
+    let (apiVersion, name) = (AnyKind.Object(object).apiVersion, AnyKind.Object(object).kind)
     if apiVersion == kind.apiVersion, name == kind.name { return }
     let specified = (
       apiVersion.isEmpty ? kind.apiVersion : apiVersion, name.isEmpty ? kind.name : name

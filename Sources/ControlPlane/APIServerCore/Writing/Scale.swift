@@ -25,7 +25,7 @@ enum Scale {
     guard path.value(in: object) != nil else {
       throw .internalError("the spec replicas field \"\(path.text)\" does not exist")
     }
-    object.edit("metadata") { $0["resourceVersion"] = nil }
+    object.metadata.resourceVersion = ""
     return ObjectState(state.key, of(object, kind).bytes, revision: state.revision)
   }
 

@@ -11,14 +11,14 @@ extension WriteRequest {
     var object = try body(&exchange, options)
     try ensureNamespace(&object)
     if target.kind == .pod {
-      try NodeRestriction(exchange.user, serving)?.check(newPod: object)
+      try NodeRestriction(exchange.user, serving)?.check(newPod: CoreV1.Pod(object))
     }
     if shouldWaitForServiceAccount(object, exchange) {
       return .waitUntil(
         revision: serving.revision + 1,
         until: exchange.arrived.instant + ObjectRegistry.accountWait)
     }
-    if options.isDryRun { object.edit("metadata") { $0["resourceVersion"] = nil } }
+    if options.isDryRun { object.metadata.resourceVersion = "" }
     let transaction = try transaction([creation(of: object, exchange)], manager: manager(options))
     return try verdict(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
   }
@@ -56,15 +56,15 @@ extension WriteRequest {
     var object = try body(&exchange, options, aspect)
     try ensureNamespace(&object)
     try checkName(object)
-    let metadata = object["metadata"]?.object ?? JSONObject()
+    let metadata = object.metadata
     guard let current else {
       guard aspect == .mainResource else {
         throw APIStatus(.notFound(target.kind, name: target.name))
       }
-      return try createByUpdate(exchange, options, object, metadata["uid"]?.string ?? "")
+      return try createByUpdate(exchange, options, object, metadata.uid)
     }
-    try checkUID(metadata["uid"]?.string ?? "", current.meta.uid)
-    try checkVersion(metadata["resourceVersion"]?.string ?? "")
+    try checkUID(metadata.uid, current.meta.uid)
+    try checkVersion(metadata.resourceVersion)
     let transaction = try transaction(
       [aspect.intent(from: current, to: object, target)], manager: manager(options, aspect))
     return try verdict(exchange, transaction, isDryRun: options.isDryRun, aspect)
@@ -79,7 +79,7 @@ extension WriteRequest {
     try checkUID(uid, "")
     try checkMayCreate(exchange)
     var object = object
-    object.edit("metadata") { $0["resourceVersion"] = nil }
+    object.metadata.resourceVersion = ""
     let transaction = try transaction([creation(of: object, exchange)], manager: manager(options))
     return try verdict(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
   }
@@ -105,19 +105,17 @@ extension WriteRequest {
 
   /// Sets the object's namespace from the path (rest.EnsureObjectNamespaceMatchesRequestNamespace).
   func ensureNamespace(_ object: inout JSONObject) throws(APIStatus) {
-    let specified = object["metadata"]?["namespace"]?.string ?? ""
+    let specified = object.metadata.namespace
     guard specified != target.namespace else { return }
     guard specified.isEmpty || target.namespace.isEmpty else {
       throw .badRequest(
         "the namespace of the provided object does not match the namespace sent on the request")
     }
-    object.edit("metadata") {
-      $0["namespace"] = target.namespace.isEmpty ? nil : .string(target.namespace)
-    }
+    object.metadata.namespace = target.namespace
   }
 
   func checkName(_ object: JSONObject) throws(APIStatus) {
-    let specified = object["metadata"]?["name"]?.string ?? ""
+    let specified = object.metadata.name
     guard specified != target.name else { return }
     guard !specified.isEmpty else {
       throw .badRequest(

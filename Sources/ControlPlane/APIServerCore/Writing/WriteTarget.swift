@@ -16,7 +16,7 @@ struct WriteTarget: Equatable, Sendable {
   init(podOf binding: JSONObject, namespace: String) {
     (served, kind) = (.pod, .pod)
     self.namespace = namespace
-    name = binding["metadata"]?["name"]?.string ?? ""
+    name = binding.metadata.name
   }
 
   /// Throws 404 for a resource that is not stored, and 405 for a path that does not support the

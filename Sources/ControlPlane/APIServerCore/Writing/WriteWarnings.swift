@@ -39,8 +39,7 @@ public enum WriteWarnings {
 
   /// Custom objects may have finalizers without a domain, which other kinds reject.
   private static func finalizers(of object: JSONObject, previous known: Set<String>) -> [String] {
-    let finalizers = (object["metadata"]?["finalizers"]?.array ?? []).compactMap(\.string)
-    return finalizers.filter {
+    object.metadata.finalizers.filter {
       !$0.contains(byte: "/") && !known.contains($0)
         && !["orphan", "foregroundDeletion"].contains($0)
     }.map {
@@ -60,7 +59,7 @@ public enum WriteWarnings {
     default: return []
     }
     // A generated name only adds letters and digits.
-    let name = object["metadata"]?["name"]?.string ?? ""
+    let name = object.metadata.name
     let violations = name.isEmpty ? [] : NameSyntax.validateLabel(name)
     guard !violations.isEmpty else { return [] }
     return [
@@ -73,52 +72,54 @@ public enum WriteWarnings {
     guard let path = podSpecPath(kind) else {
       return nonPodWarnings(of: object, kind) + UnsupportedFields.warnings(in: object, of: kind)
     }
-    var template: JSONValue? = .object(object)
-    for name in path.dropLast() { template = template?[name] }
-    guard let spec = template?["spec"]?.object else { return [] }
+    let template = CoreV1.PodTemplateSpec(
+      value: path.dropLast().reduce(.object(object)) { $0?[$1] })
+    let spec = template.spec
+    guard !spec.isEmpty else { return [] }
     let fieldPath = path.joined(separator: ".")
-    let pod = PodWarnings(template, spec: spec, at: path)
-    let containers = ["initContainers", "containers"].flatMap { list in
-      (spec[list]?.array ?? []).enumerated().flatMap { index, container in
-        pod.profiles(of: container) + warnings(of: container, at: "\(fieldPath).\(list)[\(index)]")
+    let pod = PodWarnings(template, at: path)
+    let lists = [("initContainers", spec.initContainers), ("containers", spec.containers)]
+    let containers = lists.flatMap { name, list in
+      list.withPaths("\(fieldPath).\(name)").flatMap {
+        pod.profiles(of: $0) + warnings(of: $0, at: $1)
       }
     }
     return pod.leading + AddressWarnings.pod(spec, at: fieldPath) + containers + pod.trailing
-      + UnsupportedFields.warnings(inPod: spec, at: fieldPath)
+      + UnsupportedFields.warnings(inPod: spec.json, at: fieldPath)
   }
 
   // MARK: - Other kinds
 
   private static func nonPodWarnings(of object: JSONObject, _ kind: Kind) -> [String] {
-    let annotations = object["metadata"]?["annotations"]
+    let annotations = object.metadata.annotations
     switch kind.directory {
     case "services":
       let hints = ["topology-mode", "topology-aware-hints"].map { "service.kubernetes.io/\($0)" }
-        .filter { annotations?[$0]?.string?.lowercased() == "auto" }
-      return AddressWarnings.service(object["spec"])
+        .filter { annotations[$0]?.lowercased() == "auto" }
+      return AddressWarnings.service(CoreV1.Service(object).spec)
         + hints.map {
           "metadata.annotations[\($0)]: not supported by Keelson; use spec.trafficDistribution"
         }
     case "networkpolicies":
-      let types = object["spec"]?["policyTypes"]?.array ?? []
-      let isIgnored = object["spec"]?["egress"] == [] && !types.contains("Egress")
-      return AddressWarnings.networkPolicy(object["spec"])
+      let spec = NetworkingV1.NetworkPolicy(object).spec
+      let isIgnored = spec.json["egress"] == [] && !spec.policyTypes.contains("Egress")
+      return AddressWarnings.networkPolicy(spec)
         + (isIgnored
           ? ["spec.egress: an empty list denies nothing unless policyTypes has Egress"] : [])
     case "ingresses":
       let name = "kubernetes.io/ingress.class"
-      guard annotations?[name] != nil, object["spec"]?["ingressClassName"]?.string == nil
+      guard annotations[name] != nil, NetworkingV1.Ingress(object).spec.ingressClassName == nil
       else { return [] }
       return ["annotation \"\(name)\" is deprecated, please use 'spec.ingressClassName' instead"]
     case "persistentvolumes", "persistentvolumeclaims":
       let name = "volume.beta.kubernetes.io/storage-class"
       var warnings: [String] = []
-      if annotations?[name] != nil {
+      if annotations[name] != nil {
         warnings.append(
           "metadata.annotations[\(name)]: deprecated since v1.8; "
             + "use \"storageClassName\" attribute instead")
       }
-      if object["spec"]?["persistentVolumeReclaimPolicy"] == "Recycle" {
+      if CoreV1.PersistentVolume(object).spec.persistentVolumeReclaimPolicy == "Recycle" {
         warnings.append(
           "spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. "
             + "Instead, the recommended approach is to use dynamic provisioning.")
@@ -140,13 +141,15 @@ public enum WriteWarnings {
     }
   }
 
-  private static func warnings(of container: JSONValue, at fieldPath: String) -> [String] {
-    portWarnings(container["ports"]?.array ?? [], at: fieldPath)
-      + amountWarnings(container["resources"], at: fieldPath)
-      + environmentWarnings(container["env"]?.array ?? [], at: fieldPath)
+  private static func warnings(of container: CoreV1.Container, at fieldPath: String) -> [String] {
+    portWarnings(container.ports, at: fieldPath)
+      + amountWarnings(container.resources, at: fieldPath)
+      + environmentWarnings(container.env, at: fieldPath)
   }
 
-  private static func portWarnings(_ ports: [JSONValue], at fieldPath: String) -> [String] {
+  private static func portWarnings(_ ports: [CoreV1.ContainerPort], at fieldPath: String)
+    -> [String]
+  {
     struct Port: Hashable {
       let number: Int64
       let name: String
@@ -156,8 +159,8 @@ public enum WriteWarnings {
     var warnings: [String] = []
     for (index, port) in ports.enumerated() {
       let key = Port(
-        number: port["containerPort"]?.int64 ?? 0, name: port["protocol"]?.string ?? "TCP",
-        host: "\(port["hostIP"]?.string ?? "")/\(port["hostPort"]?.int64 ?? 0)")
+        number: port.containerPort, name: port.json["protocol"]?.string ?? "TCP",
+        host: "\(port.hostIP)/\(port.hostPort)")
       if let first = firsts[key] {
         warnings.append(
           "\(fieldPath).ports[\(index)]: duplicate port definition with \(fieldPath).ports[\(first)]"
@@ -169,31 +172,31 @@ public enum WriteWarnings {
     return warnings
   }
 
-  private static func amountWarnings(_ resources: JSONValue?, at fieldPath: String) -> [String] {
-    ["limits", "requests"].flatMap { side in
+  private static func amountWarnings(_ resources: CoreV1.ResourceRequirements, at fieldPath: String)
+    -> [String]
+  {
+    [("limits", resources.limits), ("requests", resources.requests)].flatMap { side, amounts in
       ["memory", "ephemeral-storage"].compactMap { name in
-        guard let amount = Quantity(json: resources?[side]?[name]), !amount.isInteger else {
-          return nil
-        }
+        guard let amount = amounts[name], !amount.isInteger else { return nil }
         return "\(fieldPath).resources.\(side)[\(name)]: fractional byte value "
           + "\(GoText.quoted(amount.description)) is invalid, must be an integer"
       }
     }
   }
 
-  private static func environmentWarnings(_ variables: [JSONValue], at fieldPath: String)
+  private static func environmentWarnings(_ variables: [CoreV1.EnvVar], at fieldPath: String)
     -> [String]
   {
     var seen: Set<String> = []
     var warnings: [String] = []
     for (index, variable) in variables.enumerated() {
-      guard let name = variable["name"]?.string else { continue }
+      let name = variable.name
       // Only a repeated name can hide an earlier definition. It is not reported if its value
       // references that definition.
       guard !seen.insert(name).inserted else { continue }
       // The search can take quadratic time, so it uses only the start of a long name.
       let reference = "$(\(name))".utf8.prefix(64)
-      if variable["value"]?.string?.utf8.firstRange(of: reference) == nil {
+      if variable.value.utf8.firstRange(of: reference) == nil {
         warnings.append(
           "\(fieldPath).env[\(index)]: hides previous definition of \(GoText.quoted(name)), "
             + "which may be dropped when using apply")

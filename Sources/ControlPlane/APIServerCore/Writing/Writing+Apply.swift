@@ -69,7 +69,8 @@ extension WriteRequest {
     guard aspect == .mainResource else {
       throw APIStatus(.notFound(target.kind, name: target.name))
     }
-    if let uid = object["metadata"]?["uid"]?.string, !uid.isEmpty {
+    let uid = object.metadata.uid
+    if !uid.isEmpty {
       throw APIStatus(
         .conflict(
           target.kind, name: target.name,
@@ -79,7 +80,7 @@ extension WriteRequest {
     try checkMayCreate(exchange)
     // A manifest that was saved from another cluster has that cluster's resourceVersion.
     var object = object
-    object.edit("metadata") { $0["resourceVersion"] = nil }
+    object.metadata.resourceVersion = ""
     let transaction = try transaction([creation(of: object, exchange)], manager: manager)
     return try verdict(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
   }
@@ -152,17 +153,14 @@ extension Scale {
   fileprivate static func configuration(
     _ scale: JSONObject, _ kind: Kind
   ) throws(APIStatus) -> JSONObject {
-    guard scale["kind"]?.string == Self.kind.name,
-      scale["apiVersion"]?.string == Self.kind.apiVersion
-    else {
-      throw .badRequest(
-        "invalid object type: \(scale["apiVersion"]?.string ?? ""), "
-          + "Kind=\(scale["kind"]?.string ?? "")")
+    let header = AnyKind.Object(scale)
+    guard header.kind == Self.kind.name, header.apiVersion == Self.kind.apiVersion else {
+      throw .badRequest("invalid object type: \(header.apiVersion), Kind=\(header.kind)")
     }
     let replicas = scale["spec"]?["replicas"]?.int64 ?? 0
-    try checkReplicas(replicas, name: scale["metadata"]?["name"]?.string ?? "")
+    try checkReplicas(replicas, name: header.metadata.name)
     // Only the identifying metadata is copied.
-    let meta = (scale["metadata"]?.object?.members ?? []).filter {
+    let meta = header.metadata.json.members.filter {
       ["name", "namespace", "resourceVersion", "uid"].contains($0.name)
     }
     var object = JSONObject([

@@ -37,7 +37,7 @@ extension WriteRequest {
   /// Returns the object as a GET of the path would.
   private func versioned(_ current: StoredObject, _ aspect: ObjectAspect) -> JSONObject {
     var object = current.json
-    object.edit("metadata") { $0["resourceVersion"] = .string(String(current.modRevision)) }
+    object.metadata.resourceVersion = String(current.modRevision)
     return aspect.clientView(object, target)
   }
 
@@ -96,8 +96,7 @@ extension WriteRequest {
   }
 
   private static func kindError(of object: JSONObject, _ kind: Kind) -> String? {
-    let apiVersion = object["apiVersion"]?.string ?? ""
-    let name = object["kind"]?.string ?? ""
+    let (apiVersion, name) = (AnyKind.Object(object).apiVersion, AnyKind.Object(object).kind)
     if apiVersion == kind.apiVersion, name == kind.name { return nil }
     guard let other = ResourceTable.kubernetes.resource(apiVersion: apiVersion, kind: name)?.kind
     else {
