@@ -50,8 +50,8 @@ struct WorkloadStatus {
   let isRolledOut: Bool
 
   init(_ object: JSONObject) {
-    func count(_ name: String) -> Int64 { max(0, object["status"]?[name]?.int64 ?? 0) }
-    switch object["kind"]?.string {
+    let workload = AnyKind.Workload(object)
+    switch AnyKind.Object(object).kind {
     case "Pod":
       let status = CoreV1.Pod(object).status
       desired = status.phase == "Succeeded" ? 0 : 1
@@ -59,12 +59,15 @@ struct WorkloadStatus {
       (isCurrent, isRolledOut) = (true, true)
       return
     case "DaemonSet":
-      (desired, ready) = (count("desiredNumberScheduled"), count("numberReady"))
-      isRolledOut = count("updatedNumberScheduled") == count("currentNumberScheduled")
+      let status = AppsV1.DaemonSet(object).status
+      (desired, ready) = (max(0, status.desiredNumberScheduled), max(0, status.numberReady))
+      isRolledOut = max(0, status.updatedNumberScheduled) == max(0, status.currentNumberScheduled)
     default:
-      (desired, ready) = (max(0, object["spec"]?["replicas"]?.int64 ?? 1), count("readyReplicas"))
-      isRolledOut = count("updatedReplicas") == count("replicas")
+      // A StatefulSet has the same counts.
+      let status = AppsV1.Deployment(object).status
+      (desired, ready) = (max(0, workload.spec.replicas ?? 1), max(0, status.readyReplicas))
+      isRolledOut = max(0, status.updatedReplicas) == max(0, status.replicas)
     }
-    isCurrent = count("observedGeneration") >= AnyKind.Object(object).metadata.generation
+    isCurrent = max(0, workload.status.observedGeneration) >= workload.metadata.generation
   }
 }

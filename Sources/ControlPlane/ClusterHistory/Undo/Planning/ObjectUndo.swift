@@ -71,13 +71,15 @@ struct ObjectUndo {
   /// The field managers from before the changes, and those that others have applied since. Nil for
   /// an object without server-side apply, because only that reports conflicts.
   var managedFields: JSONValue? {
-    let former = original?["metadata"]?["managedFields"]?.array ?? []
-    guard former.contains(where: { $0["operation"] == "Apply" }) else { return .none }
+    let former = original.map(AnyKind.Object.init)?.metadata.managedFields ?? []
+    guard former.contains(where: { $0.operation == "Apply" }) else { return .none }
     let current =
-      lastByOtherUser == nil ? [] : live?.json["metadata"]?["managedFields"]?.array ?? []
-    let names = Set(former.map { $0["manager"] })
-    return .array(
-      former + current.filter { $0["operation"] == "Apply" && !names.contains($0["manager"]) })
+      lastByOtherUser == nil ? [] : live.map(AnyKind.Object.init)?.metadata.managedFields ?? []
+    let names = Set(former.map { ExactString($0.manager) })
+    let added = current.filter {
+      $0.operation == "Apply" && !names.contains(ExactString($0.manager))
+    }
+    return .array((former + added).map(\.value))
   }
 
   private var lastByOtherUser: Entry? {
@@ -117,7 +119,7 @@ struct ObjectUndo {
   private func readableVersion(before entry: Entry) throws -> JSONObject? {
     for version in sequence(first: entry, next: reader.replaced).dropFirst() {
       let object = try reader.stored(version)
-      if object["metadata"]?["name"] == .string(key.name) { return object }
+      if AnyKind.Object(object).metadata.name.hasBytes(of: key.name) { return object }
     }
     return nil
   }

@@ -87,9 +87,11 @@ struct ReadinessCheck {
       return problems.append(
         "\(reader.title(of: key)): its volume \(volumeKey.name) is not available")
     }
-    let messages = reader.request.view.events(about: key.name, in: key.namespace).map(\.json)
-      .filter { $0["involvedObject"]?["uid"]?.string == live.meta.uid && $0["type"] == "Warning" }
-      .compactMap { $0["message"]?.string }
+    let messages = reader.request.view.events(about: key.name, in: key.namespace).map(
+      CoreV1.Event.init
+    )
+    .filter { $0.involvedObject.uid == live.meta.uid && $0.type == "Warning" }
+    .map(\.message).filter { !$0.isEmpty }
     guard let loss = messages.first(where: { $0.contains(bytes: VolumeRecovery.lostMessage) })
     else {
       let mayRead = reader.request.allows(AccessAttributes("list", .event, in: key.namespace))

@@ -125,7 +125,7 @@ struct Restoration {
     case .service: return service(json)
     case .persistentVolumeClaim: return try claim(json)
     case .persistentVolume: return try volume(json)
-    case .secret where json["type"] == "kubernetes.io/service-account-token":
+    case .secret where CoreV1.Secret(json).type == "kubernetes.io/service-account-token":
       notes.append("it gets a new token")
       var secret = AnyKind.Object(json.without("data"))
       secret.metadata.annotations["kubernetes.io/service-account.uid"] = nil
@@ -136,9 +136,9 @@ struct Restoration {
 
   private mutating func job(_ json: JSONObject) -> JSONObject {
     notes.append("it had not finished, so it starts again from the beginning")
-    guard json["spec"]?["manualSelector"] != true else { return json }
     var job = BatchV1.Job(json)
-    job.spec.json["selector"] = nil
+    guard job.spec.manualSelector != true else { return json }
+    job.spec.selector = nil
     for label in Self.jobUIDLabels {
       job.metadata.labels[label] = nil
       job.spec.template.metadata.labels[label] = nil
@@ -171,7 +171,7 @@ struct Restoration {
       && others.contains(where: { $0.ports.contains { $0.nodePort == port.nodePort } })
     {
       notes.append("its node port \(port.nodePort) is in use, so it gets another one")
-      service.spec.ports[position].json["nodePort"] = nil
+      service.spec.ports[position].nodePort = 0
     }
     return service.json
   }
@@ -225,7 +225,7 @@ struct Restoration {
       }
       return claim.json
     }
-    claim.spec.json["volumeName"] = nil
+    claim.spec.volumeName = ""
     let node = volume.metadata.annotations["keelson.dev/node"]
     claim.metadata.annotations[Self.selectedNode] = node
     guard let node else {

@@ -150,7 +150,7 @@ struct UndoPlanner {
           + "PersistentVolume \(key.name)")
     }
     var volume = CoreV1.PersistentVolume(stored)
-    volume.spec.claimRef?.json["uid"] = nil
+    volume.spec.claimRef?.uid = ""
     reservations[key] = PlannedWrite(key: key, live: stored, target: volume.json)
   }
 

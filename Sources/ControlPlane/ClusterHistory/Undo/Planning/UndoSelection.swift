@@ -1,7 +1,6 @@
 import APIServerCore
 import Base
 import EtcdAPI
-import JSON
 import Objects
 import ReconcilerKit
 import Registry
@@ -295,9 +294,9 @@ struct UndoSelection {
     }
     let key = ObjectKey(.statefulSet, namespace: namespace, name: String(name))
     func hasOrdinal(_ version: Entry?) throws -> Bool {
-      let spec = try version.map(reader.stored)?["spec"]
-      let start = max(0, spec?["ordinals"]?["start"]?.int64 ?? 0)
-      return ordinal >= start && Int64(ordinal) - start < spec?["replicas"]?.int64 ?? 0
+      let spec = try version.map(reader.stored).map(AppsV1.StatefulSet.init)?.spec
+      let start = max(0, spec?.ordinals?.start ?? 0)
+      return ordinal >= start && Int64(ordinal) - start < spec?.replicas ?? 0
     }
     let removal = try index.versions(from: reader.entry(of: key, at: revision)).first {
       try !hasOrdinal($0) && hasOrdinal(reader.replaced(by: $0))
