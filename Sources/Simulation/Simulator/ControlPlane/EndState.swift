@@ -58,10 +58,10 @@ enum EndState {
     }
     for pod in view.objects(.pod) { lines.append(line(ofPod: pod, view)) }
     for node in view.objects(.node) {
-      let taints = node.json["spec"]?["taints"]?.array ?? []
+      let taints = CoreV1.Node(node).spec.taints
       lines.append(
         "Node \(node.meta.name)" + (node.node?.isReady == true ? " ready" : " not ready")
-          + taints.compactMap { $0["key"]?.string }.map { " \($0)" }.joined() + deletionSuffix(node)
+          + taints.map { " \($0.key)" }.joined() + deletionSuffix(node)
       )
     }
     for pod in running.compactMap(view.object(uid:)) {
@@ -71,18 +71,18 @@ enum EndState {
   }
 
   private static func line(ofRoot root: StoredObject, counting names: [String]) -> String {
-    let status = root.json["status"]
-    let replicas = root.json["spec"]?["replicas"]?.int64 ?? -1
-    let counts = names.map { status?[$0]?.int64 ?? 0 }
+    let status = AnyKind.Object(root).status
+    let replicas = root.specReplicas ?? -1
+    let counts = names.map { status.json[$0]?.int64 ?? 0 }
     let isSettled =
-      status?["observedGeneration"]?.int64 == root.meta.generation
+      status.observedGeneration == root.meta.generation
       && counts.allSatisfy { $0 == replicas }
     return "\(root.objectKey?.kind.name ?? "?") \(name(root)) replicas=\(replicas)"
       + (isSettled ? " is settled" : " with \(counts)") + deletionSuffix(root)
   }
 
   private static func line(ofSet set: StoredObject, _ view: ClusterView) -> String? {
-    let replicas = set.json["spec"]?["replicas"]?.int64 ?? -1
+    let replicas = set.specReplicas ?? -1
     guard set.meta.controller != nil else {
       let names = ["replicas", "fullyLabeledReplicas", "readyReplicas", "availableReplicas"]
       return line(ofRoot: set, counting: names)
@@ -90,16 +90,16 @@ enum EndState {
     guard let owner = set.meta.controller.flatMap({ view.object(uid: $0.uid) }) else {
       return "ReplicaSet without owner replicas=\(replicas)" + deletionSuffix(set)
     }
-    let statusReplicas = set.json["status"]?["replicas"]?.int64 ?? 0
+    let statusReplicas = AppsV1.ReplicaSet(set).status.replicas
     guard replicas != 0 || statusReplicas != 0 || set.meta.isBeingDeleted else { return nil }
-    let image = Self.image(set.json["spec"]?["template"]?["spec"])
+    let image = Self.image(AppsV1.ReplicaSet(set).spec.template.spec)
     return "ReplicaSet of \(name(owner)) image=\(image) replicas=\(replicas)"
       + (statusReplicas == replicas ? "" : " but \(statusReplicas)") + deletionSuffix(set)
   }
 
   private static func line(ofPod pod: StoredObject, _ view: ClusterView) -> String {
     let owner = ownerDescription(pod, view)
-    return "Pod \(owner) image=\(image(pod.json["spec"])) \(pod.pod?.phase.rawValue ?? "?")"
+    return "Pod \(owner) image=\(image(CoreV1.Pod(pod).spec)) \(pod.pod?.phase.rawValue ?? "?")"
       + (pod.pod?.isReady == true ? " ready" : "") + deletionSuffix(pod)
   }
 
@@ -147,8 +147,8 @@ enum EndState {
       ? object.meta.name : "\(object.meta.namespace)/\(object.meta.name)"
   }
 
-  private static func image(_ podSpec: JSONValue?) -> String {
-    podSpec?["containers"]?[0]?["image"]?.string ?? "?"
+  private static func image(_ podSpec: CoreV1.PodSpec) -> String {
+    podSpec.containers.first?.image ?? "?"
   }
 
   private static func deletionSuffix(_ object: StoredObject) -> String {

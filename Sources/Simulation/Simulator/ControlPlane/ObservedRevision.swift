@@ -1,6 +1,5 @@
 import Base
 import EtcdAPI
-import JSON
 import Objects
 import ReconcilerKit
 
@@ -36,7 +35,7 @@ extension ObservedRevision {
       let sign = change.created == nil ? "~" : "+"
       let deletionSuffix = new.meta.isBeingDeleted ? " on its way out" : ""
       let pod = new.pod.map { " \($0.node) \($0.phase.rawValue) ready=\($0.isReady)" } ?? ""
-      let event = change.kind == .event ? " " + (new.json["message"]?.string ?? "") : ""
+      let event = change.kind == .event ? " " + CoreV1.Event(new).message : ""
       return "\(sign)\(key)\(pod)\(deletionSuffix)\(event)"
     }
     let writers = authors.map { "\($0.writer)" }
@@ -55,6 +54,8 @@ extension ObservedRevision.Change {
     guard let new, old?.createRevision != new.createRevision else { return nil }
     return new
   }
+
+  var createdEvent: CoreV1.Event? { kind == .event ? created.map(CoreV1.Event.init) : nil }
 
   /// Whether this change started the object's deletion, or deleted it immediately.
   var isDeletion: Bool {

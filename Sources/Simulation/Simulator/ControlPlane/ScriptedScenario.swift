@@ -40,7 +40,8 @@ struct ScriptedScenario: ClusterScenario {
   private static func action(_ action: UserScript.Action) -> UserAction {
     switch action {
     case .apply(let workload): return .create(workload.key, .object(workload.json))
-    case .change(let workload): return .edit(workload.key, change: workload.change)
+    case .change(let workload):
+      return .edit(workload.key, as: AnyKind.Workload.self, change: workload.change)
     case .deletePod(let workload, let grace):
       return .deleteAnyPod(graceSeconds: grace, where: workload.selects)
     case .delete(let workload, let propagation):
@@ -98,9 +99,9 @@ struct ScriptedScenario: ClusterScenario {
   private static func finalizerStep(_ old: StoredObject, isHeld: Bool) -> Step {
     var finalizers = old.meta.finalizers.filter { $0 != SimulatedUser.finalizer }
     if isHeld { finalizers.append(SimulatedUser.finalizer) }
-    var object = old.json
-    object.edit("metadata") { $0["finalizers"] = finalizers.isEmpty ? nil : .strings(finalizers) }
-    return Step([.update(from: old, to: object)])
+    var object = AnyKind.Object(old)
+    object.metadata.finalizers = finalizers
+    return Step([.update(from: old, to: object.json)])
   }
 
   // MARK: - Identities
@@ -115,13 +116,10 @@ struct ScriptedScenario: ClusterScenario {
       return Step([.delete(old, DeleteOptions())])
     }
     guard view[ObjectKey(.namespace, name: "default")] != nil else { return nil }
-    var pod = JSONObject()
-    pod["apiVersion"] = "v1"
-    pod["kind"] = "Pod"
-    pod["metadata"] = [
-      "name": .string(name), "namespace": "default", "labels": ["identity": .string(name)],
-    ]
-    pod["spec"] = UserWorkload.podSpec(image: "db:v1")
-    return Step([.create(.pod, pod)])
+    var pod = CoreV1.Pod { ($0.apiVersion, $0.kind) = ("v1", "Pod") }
+    (pod.metadata.name, pod.metadata.namespace) = (name, "default")
+    pod.metadata.labels["identity"] = name
+    pod.spec = UserWorkload.podSpec(image: "db:v1")
+    return Step([.create(.pod, pod.json)])
   }
 }

@@ -199,8 +199,8 @@ final class SimulatedNode {
   private func name(of uid: String, in cluster: ControlCluster) -> String {
     guard let desired = node.spec(uid) else { return uid }
     do throws(JSONError) {
-      let meta = try JSONValue(parsing: desired.value)["metadata"]
-      let name = (meta?["namespace"]?.string ?? "") + "/" + (meta?["name"]?.string ?? "")
+      let meta = CoreV1.Pod(value: try JSONValue(parsing: desired.value)).metadata
+      let name = "\(meta.namespace)/\(meta.name)"
       cluster.podNames[uid] = name
       return name
     } catch {

@@ -49,30 +49,27 @@ extension UserAction {
   /// Creates an object from `members`, such as its `spec`, after any earlier object with its name
   /// is deleted. The key provides the kind, namespace and name.
   static func create(_ key: ObjectKey, _ members: JSONValue = [:]) -> UserAction {
-    var object = members.object ?? JSONObject()
-    object["apiVersion"] = .string(key.kind.apiVersion)
-    object["kind"] = .string(key.kind.name)
-    object.edit("metadata") {
-      $0["name"] = .string(key.name)
-      if key.kind.isNamespaced { $0["namespace"] = .string(key.namespace) }
-    }
+    var object = AnyKind.Object(value: members)
+    (object.apiVersion, object.kind) = (key.kind.apiVersion, key.kind.name)
+    object.metadata.name = key.name
+    if key.kind.isNamespaced { object.metadata.namespace = key.namespace }
     return UserAction("create \(key.kind.name) \(key.name)") { context in
       let namespace = context.view[ObjectKey(.namespace, name: key.namespace)]
       guard !key.kind.isNamespaced || namespace?.meta.isBeingDeleted == false else { return .wait }
       if let old = context.view[key] { return old.meta.isBeingDeleted ? .wait : .done }
-      return .write(Step([.create(key.kind, object)]))
+      return .write(Step([.create(key.kind, object.json)]))
     }
   }
 
-  /// Changes one top-level field of an object, once the object exists.
-  static func edit(
-    _ key: ObjectKey, _ member: String = "spec", change: @escaping (inout JSONObject) -> Void
+  /// Changes an object, once it exists.
+  static func edit<View: ObjectView>(
+    _ key: ObjectKey, as _: View.Type, change: @escaping (inout View) -> Void
   ) -> UserAction {
     UserAction("edit \(key.kind.name) \(key.name)") { context in
       guard let old = context.view[key] else { return .wait }
-      var object = old.json
-      object.edit(member, change)
-      return .write(Step([.update(from: old, to: object)]))
+      var object = View(old)
+      change(&object)
+      return .write(Step([.update(from: old, to: object.json)]))
     }
   }
 

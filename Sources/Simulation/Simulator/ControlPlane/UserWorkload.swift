@@ -27,49 +27,38 @@ struct UserWorkload: Hashable {
   var key: ObjectKey { ObjectKey(kind, namespace: namespace, name: name) }
 
   var json: JSONObject {
-    var object = JSONObject()
-    object["apiVersion"] = .string(kind.apiVersion)
-    object["kind"] = .string(kind.name)
-    object["metadata"] = [
-      "name": .string(name), "namespace": .string(namespace), "labels": ["app": .string(name)],
-    ]
-    object["spec"] = .object(spec)
-    return object
+    var object = AppsV1.Deployment { ($0.apiVersion, $0.kind) = (kind.apiVersion, kind.name) }
+    (object.metadata.name, object.metadata.namespace) = (name, namespace)
+    object.metadata.labels["app"] = name
+    object.spec = spec
+    return object.json
   }
 
-  private var spec: JSONObject {
-    var spec = JSONObject()
-    spec["replicas"] = .number(JSONNumber(Int64(replicas)))
-    spec["selector"] = ["matchLabels": ["app": .string(name)]]
-    spec["template"] = [
-      "metadata": ["labels": ["app": .string(name)]],
-      "spec": Self.podSpec(image: "app:v\(version)"),
-    ]
+  private var spec: AppsV1.DeploymentSpec {
+    var spec = AppsV1.DeploymentSpec {
+      ($0.replicas, $0.selector) = (Int64(replicas), .init(app: name))
+    }
+    spec.template.metadata.labels["app"] = name
+    spec.template.spec = Self.podSpec(image: "app:v\(version)")
     guard kind == .deployment else { return spec }
-    spec["paused"] = .bool(isPaused)
-    spec["revisionHistoryLimit"] = 2
-    spec["strategy"] = strategyJSON
+    // `change` needs the member even if it is false.
+    spec.json["paused"] = .bool(isPaused)
+    spec.revisionHistoryLimit = 2
+    switch strategy {
+    case .recreate: spec.strategy.type = "Recreate"
+    case .rolling(let surge, let unavailable):
+      spec.strategy.type = "RollingUpdate"
+      spec.strategy.rollingUpdate = .init {
+        ($0.maxSurge, $0.maxUnavailable) = (.int(Int32(surge)), .int(Int32(unavailable)))
+      }
+    }
     return spec
   }
 
-  private var strategyJSON: JSONValue {
-    switch strategy {
-    case .recreate: ["type": "Recreate"]
-    case .rolling(let surge, let unavailable):
-      [
-        "type": "RollingUpdate",
-        "rollingUpdate": [
-          "maxSurge": .number(JSONNumber(Int64(surge))),
-          "maxUnavailable": .number(JSONNumber(Int64(unavailable))),
-        ],
-      ]
-    }
-  }
-
   /// Writes the desired fields into a stored spec and leaves the others unchanged.
-  func change(_ stored: inout JSONObject) {
-    for member in spec.members where kind == .deployment || member.name == "replicas" {
-      stored[member.name] = member.value
+  func change(_ stored: inout AnyKind.Workload) {
+    for member in spec.json.members where kind == .deployment || member.name == "replicas" {
+      stored.spec.json[member.name] = member.value
     }
   }
 
@@ -77,14 +66,14 @@ struct UserWorkload: Hashable {
     pod.meta.namespace == namespace && pod.meta.labels["app"] == name
   }
 
-  static func podSpec(image: String) -> JSONValue {
+  static func podSpec(image: String) -> CoreV1.PodSpec {
     let toleration = { (key: String) -> JSONValue in
       [
         "key": .string("node.kubernetes.io/\(key)"), "operator": "Exists", "effect": "NoExecute",
         "tolerationSeconds": 4,
       ]
     }
-    return [
+    let spec: JSONValue = [
       "terminationGracePeriodSeconds": 2,
       "tolerations": [toleration("not-ready"), toleration("unreachable")],
       "containers": [
@@ -94,5 +83,10 @@ struct UserWorkload: Hashable {
         ]
       ],
     ]
+    return CoreV1.PodSpec(value: spec)
   }
+}
+
+extension MetaV1.LabelSelector {
+  init(app: String) { self.init { $0.matchLabels["app"] = app } }
 }

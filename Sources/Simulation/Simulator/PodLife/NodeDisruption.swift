@@ -1,5 +1,4 @@
 import Base
-import JSON
 import NodeAgentCore
 
 /// A node condition that terminates the script's pod before the user deletes it.
@@ -28,5 +27,5 @@ enum NodeDisruption: CaseIterable {
   }
 
   /// The allowed status reasons, for a pod that was terminated or never admitted.
-  var reasons: [JSONValue] { self == .shutdown ? ["Terminated", "NodeShutdown"] : ["Evicted"] }
+  var reasons: [String] { self == .shutdown ? ["Terminated", "NodeShutdown"] : ["Evicted"] }
 }

@@ -1,6 +1,7 @@
 import Base
 import JSON
 import NodeAgentCore
+import Objects
 
 /// Checks a node's guarantees for one pod. Each method returns a description of the violation, or
 /// nil.
@@ -45,31 +46,33 @@ struct PodLifecycleChecker {
   }
 
   /// Compares a converged pod with the user's edits.
-  func difference(_ node: HollowNode, status: JSONValue?, from editCounts: PodScript.EditCounts)
+  func difference(
+    _ node: HollowNode, status: CoreV1.PodStatus?, from editCounts: PodScript.EditCounts
+  )
     -> String?
   {
     guard let status else { return "nothing is reported" }
     let mayEnd = script.restartPolicy != "Always" && (mayLoseContainers || mayLoseExits)
     if mayEnd, Self.isTerminal(status) { return checkTerminated(node, status: status) }
-    guard status["phase"] == "Running" else { return "the status is \(status.text())" }
+    guard status.phase == "Running" else { return "the status is \(status.value.text())" }
     let running = node.runtime.running.map(\.container)
     for (index, name) in script.mainContainers.enumerated() {
-      let containerStatus = status["containerStatuses"]?[index] ?? .null
-      if mayEnd, containerStatus["state"]?["terminated"] != nil, !running.contains(name) {
+      let containerStatus = status.containerStatuses.dropFirst(index).first ?? .empty
+      if mayEnd, containerStatus.state.terminated != nil, !running.contains(name) {
         continue
       }
       let isAsEdited =
-        containerStatus["image"]?.string == PodScript.image(editCounts)
-        && containerStatus["resources"]?["limits"]?["memory"]?.string
+        containerStatus.image == PodScript.image(editCounts)
+        && containerStatus.resources?.limits.json["memory"]?.string
           == PodScript.memory(editCounts)
-      guard running.contains(name), containerStatus["ready"] == true, script.isProcess || isAsEdited
+      guard running.contains(name), containerStatus.ready, script.isProcess || isAsEdited
       else {
-        return "\(name) is \(containerStatus.text())"
+        return "\(name) is \(containerStatus.value.text())"
       }
     }
     if script.isProcess { return nil }
     let parts = node.host.podResources[uid]
-    guard status["podIP"]?.string == parts?.address else { return "another address is reported" }
+    guard status.podIP == parts?.address ?? "" else { return "another address is reported" }
     guard case .files(let files)? = parts?.volumes?.volumes.first?.backing,
       files["a"]?.bytes.text == PodScript.text(editCounts)
     else { return "the volume lacks the ConfigMap's last text" }
@@ -77,14 +80,16 @@ struct PodLifecycleChecker {
   }
 
   /// Checks that the pod has terminated, reports a terminal phase, and has released its sandbox.
-  func checkTerminated(_ node: HollowNode, status: JSONValue?) -> String? {
-    guard let status, Self.isTerminal(status) else { return "no end: \(status?.text() ?? "")" }
+  func checkTerminated(_ node: HollowNode, status: CoreV1.PodStatus?) -> String? {
+    guard let status, Self.isTerminal(status) else {
+      return "no end: \(status?.value.text() ?? "")"
+    }
     return checkNoLeaks(node)
   }
 
   /// Checks that a disrupted node performs its termination steps in order. Runs after every step.
   func checkDisruptionOrder(
-    _ node: HollowNode, status: JSONValue?, editCounts: PodScript.EditCounts
+    _ node: HollowNode, status: CoreV1.PodStatus?, editCounts: PodScript.EditCounts
   ) -> String? {
     if node.shutdownProgress == .reported,
       !node.runtime.running.isEmpty || status.map(Self.isTerminal) != true,
@@ -103,25 +108,26 @@ struct PodLifecycleChecker {
   }
 
   /// Checks that the control plane was notified of the pod's upcoming termination.
-  func checkDisruptionAnnounced(status: JSONValue?) -> String? {
+  func checkDisruptionAnnounced(status: CoreV1.PodStatus?) -> String? {
     let isAnnounced = Self.has("DisruptionTarget", status) || status.map(Self.isTerminal) == true
-    return isAnnounced ? nil : "no end is announced: \(status?.text() ?? "")"
+    return isAnnounced ? nil : "no end is announced: \(status?.value.text() ?? "")"
   }
 
   /// Checks that a pod on a disrupted node has terminated with the expected reason.
   func checkDisruptionReason(
-    _ node: HollowNode, status: JSONValue?, after disruption: NodeDisruption
+    _ node: HollowNode, status: CoreV1.PodStatus?, after disruption: NodeDisruption
   ) -> String? {
     if let problem = checkTerminated(node, status: status) { return problem }
     if disruption == .shutdown, node.shutdownProgress != .reported { return "the shutdown goes on" }
     let mayEnd = script.restartPolicy != "Always" && (mayLoseContainers || mayLoseExits)
-    guard let reason = status?["reason"] else { return mayEnd ? nil : "the end has no reason" }
-    let isMarked = Self.has("DisruptionTarget", status) || status?["containerStatuses"] == nil
-    return disruption.reasons.contains(reason) && isMarked ? nil : "it ended as \(reason.text())"
+    guard let status, !status.reason.isEmpty else { return mayEnd ? nil : "the end has no reason" }
+    let isMarked = Self.has("DisruptionTarget", status) || status.containerStatuses.isEmpty
+    return disruption.reasons.contains(status.reason) && isMarked
+      ? nil : "it ended as \(GoText.quoted(status.reason))"
   }
 
   /// Checks that nothing remains of a pod whose key was deleted.
-  func checkCleanedUp(_ node: HollowNode, status: JSONValue?, watches: Int) -> String? {
+  func checkCleanedUp(_ node: HollowNode, status: CoreV1.PodStatus?, watches: Int) -> String? {
     if status != nil { return "its report is left" }
     if !node.podUIDs.isEmpty { return "its folder is left" }
     return watches == 1 ? checkNoLeaks(node) : "\(watches) watches are left"
@@ -135,13 +141,11 @@ struct PodLifecycleChecker {
     return node.host.podResources[uid].map { "\($0) is left" }
   }
 
-  private static func has(_ condition: JSONValue, _ status: JSONValue?) -> Bool {
-    (status?["conditions"]?.array ?? []).contains {
-      $0["type"] == condition && $0["status"] == "True"
-    }
+  private static func has(_ condition: String, _ status: CoreV1.PodStatus?) -> Bool {
+    status?.conditions.isTrue(condition) == true
   }
 
-  private static func isTerminal(_ status: JSONValue) -> Bool {
-    status["phase"] == "Succeeded" || status["phase"] == "Failed"
+  private static func isTerminal(_ status: CoreV1.PodStatus) -> Bool {
+    status.phase == "Succeeded" || status.phase == "Failed"
   }
 }

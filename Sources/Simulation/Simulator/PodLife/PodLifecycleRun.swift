@@ -1,6 +1,7 @@
 import Base
 import JSON
 import NodeAgentCore
+import Objects
 
 /// One lifecycle of a script's pod on a hollow node, with at most one crash.
 struct PodLifecycleRun {
@@ -108,10 +109,10 @@ struct PodLifecycleRun {
     isDisrupted = false
   }
 
-  private var status: JSONValue? {
+  private var status: CoreV1.PodStatus? {
     guard let report = store[keys.actualPod(PodScript.uid)] else { return nil }
     do throws(JSONError) {
-      return try JSONValue(parsing: report)["status"]
+      return try JSONValue(parsing: report)["status"].map(CoreV1.PodStatus.init(value:))
     } catch {
       preconditionFailure("an agent reports in JSON: \(error)")
     }

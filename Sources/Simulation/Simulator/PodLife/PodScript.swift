@@ -1,5 +1,6 @@
 import Base
 import JSON
+import Objects
 
 /// A seeded pod and the user's edits to it.
 struct PodScript {
@@ -52,42 +53,44 @@ struct PodScript {
   /// The pod as the dispatcher would write it.
   func desired(_ editCounts: EditCounts, isDeleted: Bool = false, isDrained: Bool = false) -> Bytes
   {
-    var spec = JSONObject()
-    spec["restartPolicy"] = .string(restartPolicy)
-    spec["initContainers"] = .array(
-      initContainers.map { container($0.name, [:], restartPolicy: $0.isSidecar ? "Always" : nil) })
-    spec["containers"] = .array(mainContainers.map { container($0, editCounts) })
-    spec["ephemeralContainers"] = .array(
-      (0..<(editCounts[.debug] ?? 0)).map { ["name": .string("debug-\($0)"), "image": "shell"] })
+    var spec = CoreV1.PodSpec { $0.restartPolicy = restartPolicy }
+    spec.initContainers = initContainers.map {
+      container($0.name, [:], restartPolicy: $0.isSidecar ? "Always" : nil)
+    }
+    spec.containers = mainContainers.map { container($0, editCounts) }
+    spec.ephemeralContainers = (0..<(editCounts[.debug] ?? 0)).map { index in
+      .init { ($0.name, $0.image) = ("debug-\(index)", "shell") }
+    }
     if !isProcess {
       let sources: JSONValue = [
         ["configMap": ["name": "settings"]], ["serviceAccountToken": ["path": "token"]],
       ]
-      spec["volumes"] = [["name": "files", "projected": ["sources": sources]]]
+      spec.volumes = [.init(value: ["name": "files", "projected": ["sources": sources]])]
     }
     let metadata: JSONValue = [
       "name": "web", "deletionTimestamp": isDeleted ? "2026-01-01T00:00:00Z" : .null,
     ]
-    let pod: JSONValue = ["metadata": metadata, "spec": .object(spec), "drained": .bool(isDrained)]
+    let pod: JSONValue = ["metadata": metadata, "spec": spec.value, "drained": .bool(isDrained)]
     return Bytes(pod.text())
   }
 
   private func container(_ name: String, _ editCounts: EditCounts, restartPolicy: String? = nil)
-    -> JSONValue
+    -> CoreV1.Container
   {
-    var container = JSONObject()
-    container["name"] = .string(name)
-    container["image"] = .string(isProcess ? "none" : Self.image(editCounts))
-    container["command"] = ["serve"]
-    container["restartPolicy"] = restartPolicy.map(JSONValue.string)
-    container["envFrom"] = [["configMapRef": ["name": "settings"]]]
-    container["resources"] = ["limits": ["memory": .string(Self.memory(editCounts))]]
-    if !isProcess { container["volumeMounts"] = [["name": "files", "mountPath": "/files"]] }
-    if hasHooks, restartPolicy != nil || mainContainers.contains(name) {
-      let action: JSONValue = ["exec": ["command": ["true"]]]
-      container["readinessProbe"] = action
-      container["lifecycle"] = ["postStart": action, "preStop": action]
+    var container = CoreV1.Container { $0.name = name }
+    container.image = isProcess ? "none" : Self.image(editCounts)
+    container.command = ["serve"]
+    container.restartPolicy = restartPolicy
+    container.envFrom = [.init { $0.configMapRef = .init { $0.name = "settings" } }]
+    container.resources.limits.json["memory"] = .string(Self.memory(editCounts))
+    if !isProcess {
+      container.volumeMounts = [.init { ($0.name, $0.mountPath) = ("files", "/files") }]
     }
-    return .object(container)
+    if hasHooks, restartPolicy != nil || mainContainers.contains(name) {
+      let action = CoreV1.LifecycleHandler { $0.exec = .init { $0.command = ["true"] } }
+      container.readinessProbe = .init { $0.exec = action.exec }
+      container.lifecycle = .init { ($0.postStart, $0.preStop) = (action, action) }
+    }
+    return container
   }
 }

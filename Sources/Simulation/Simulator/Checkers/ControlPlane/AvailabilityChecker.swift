@@ -1,4 +1,3 @@
-import JSON
 import Objects
 import ReconcilerKit
 
@@ -45,8 +44,8 @@ struct AvailabilityChecker: HistoryChecker {
   private mutating func recordReplicaSet(_ change: ObservedRevision.Change, _ view: ClusterView) {
     guard let set = change.new, let owner = set.meta.controller, let state = states[owner.uid]
     else { return }
-    let before = change.old?.json["spec"]?["replicas"]?.int64 ?? 0
-    let after = set.json["spec"]?["replicas"]?.int64 ?? 0
+    let before = change.old?.specReplicas ?? 0
+    let after = set.specReplicas ?? 0
     if after > before { expendablePods[set.meta.uid] = nil }
     guard after < before else { return }
     minWhenScaledDown[set.meta.uid] = state.bounds.availableMin
@@ -64,7 +63,7 @@ struct AvailabilityChecker: HistoryChecker {
     else { return nil }
     let uid = deployment.meta.uid
     let available = view.activePods(ofDeployment: uid).filter(\.isAvailable).count
-    let replicas = deployment.json["spec"]?["replicas"]?.int64 ?? 1
+    let replicas = deployment.specReplicas ?? 1
     if available >= replicas, !Self.isScalingDown(uid, view) { states[uid]?.losses = 0 }
     guard let old = change.old, old.isAvailable, change.new?.isAvailable != true else {
       return nil
@@ -85,7 +84,7 @@ struct AvailabilityChecker: HistoryChecker {
   /// Whether a ReplicaSet still has to delete pods. It may choose them before it observes a loss.
   private static func isScalingDown(_ deployment: String, _ view: ClusterView) -> Bool {
     view.dependents(of: deployment).contains { set in
-      view.activePods(ofSet: set.meta.uid).count > set.json["spec"]?["replicas"]?.int64 ?? .max
+      view.activePods(ofSet: set.meta.uid).count > set.specReplicas ?? .max
     }
   }
 
@@ -97,8 +96,8 @@ struct AvailabilityChecker: HistoryChecker {
       view[.heartbeat(node)] != nil,
       let namespace = view[ObjectKey(.namespace, name: pod.meta.namespace)]
     else { return true }
-    let taints = object.json["spec"]?["taints"]?.array ?? []
+    let taints = CoreV1.Node(object).spec.taints
     return namespace.meta.isBeingDeleted
-      || taints.contains { $0["effect"]?.string == "NoExecute" }
+      || taints.contains { $0.effect == "NoExecute" }
   }
 }

@@ -44,8 +44,7 @@ struct BudgetChecker: HistoryChecker {
   }
 
   private static func isUnschedulable(_ pod: StoredObject) -> Bool {
-    let conditions = pod.json["status"]?["conditions"]?.array ?? []
-    return conditions.contains { $0["reason"]?.string == "Unschedulable" }
+    CoreV1.Pod(pod).status.conditions.contains { $0.reason == "Unschedulable" }
   }
 
   private static func pod(of change: ObservedRevision.Change) -> String? {
@@ -54,8 +53,8 @@ struct BudgetChecker: HistoryChecker {
     case .desiredPod(_, let uid), .actualPod(_, let uid): return uid
     case .object(let key) where key.kind == .pod: return object.meta.uid
     case .object(let key) where key.kind == .event:
-      return object.json["involvedObject"]?["kind"]?.string == "Pod"
-        ? object.json["involvedObject"]?["uid"]?.string : nil
+      let subject = CoreV1.Event(object).involvedObject
+      return subject.kind == "Pod" ? subject.uid : nil
     case .object, .grant, .actualNode, .heartbeat, .candidate, .policy, .balancer, .allocation,
       .actualProxy, .actualBalancer, .desiredIngress, .actualIngress,
       .desiredVolume, .actualVolume, .record,

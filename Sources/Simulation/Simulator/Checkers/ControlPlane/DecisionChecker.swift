@@ -1,4 +1,3 @@
-import JSON
 import Objects
 import ReconcilerKit
 
@@ -21,11 +20,11 @@ struct DecisionChecker: HistoryChecker {
         if let old = change.old { desiredReplicas[old.meta.uid] = nil }
         continue
       }
-      let observedGeneration = set.json["status"]?["observedGeneration"]?.int64 ?? 0
+      let observedGeneration = AppsV1.ReplicaSet(set).status.observedGeneration
       var generations = (desiredReplicas[set.meta.uid] ?? [:]).filter {
         $0.key >= observedGeneration
       }
-      generations[set.meta.generation] = set.json["spec"]?["replicas"]?.int64 ?? 1
+      generations[set.meta.generation] = set.specReplicas ?? 1
       desiredReplicas[set.meta.uid] = generations
     }
     return problem
@@ -43,10 +42,10 @@ struct DecisionChecker: HistoryChecker {
       }
     }
     if created.objectKey?.kind == .replicaSet, let owner = created.meta.controller {
-      let template = created.json["spec"]?["template"]
+      let template = AppsV1.ReplicaSet(created).spec.template
       let duplicate = view.dependents(of: owner.uid).first {
         $0.objectKey?.kind == .replicaSet && $0.meta.uid != created.meta.uid
-          && $0.meta.controller?.uid == owner.uid && $0.json["spec"]?["template"] == template
+          && $0.meta.controller?.uid == owner.uid && AppsV1.ReplicaSet($0).spec.template == template
       }
       if let duplicate { return "\(created.meta.name) has the template of \(duplicate.meta.name)" }
     }

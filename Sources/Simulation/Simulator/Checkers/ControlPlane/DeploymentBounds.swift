@@ -17,7 +17,7 @@ struct DeploymentBounds {
 
   mutating func record(_ deployment: StoredObject) {
     byGeneration[deployment.meta.generation] = Self.bounds(of: deployment)
-    let seen = deployment.json["status"]?["observedGeneration"]?.int64 ?? 0
+    let seen = AppsV1.Deployment(deployment).status.observedGeneration
     guard seen > observed else { return }
     observed = seen
     byGeneration = byGeneration.filter { $0.key >= seen }
@@ -27,19 +27,19 @@ struct DeploymentBounds {
   var availableMin: Int64 { byGeneration.values.map(\.availableMin).min() ?? 0 }
 
   private static func bounds(of deployment: StoredObject) -> Bounds {
-    let spec = deployment.json["spec"]
-    let replicas = spec?["replicas"]?.int64 ?? 1
+    let spec = AppsV1.Deployment(deployment).spec
+    let replicas = spec.replicas ?? 1
     // A strategy decides which versions serve, and so which pods count; see `WeightChecker`.
     if deployment.meta.annotations[ReplicaOverride.strategyAnnotation] != nil {
       return Bounds(podsMax: .max, availableMin: 0)
     }
-    guard spec?["strategy"]?["type"]?.string != "Recreate" else {
+    guard spec.strategy.type != "Recreate" else {
       return Bounds(podsMax: replicas, availableMin: 0)
     }
     // The simulated user writes integers, not percentages.
-    let rolling = spec?["strategy"]?["rollingUpdate"]
-    let surge = rolling?["maxSurge"]?.int64 ?? 0
-    let unavailable = rolling?["maxUnavailable"]?.int64 ?? 0
+    let rolling = spec.strategy.rollingUpdate
+    let surge = rolling?.maxSurge?.json.int64 ?? 0
+    let unavailable = rolling?.maxUnavailable?.json.int64 ?? 0
     return Bounds(podsMax: replicas + surge, availableMin: replicas - unavailable)
   }
 }
@@ -72,6 +72,9 @@ extension ClusterView {
 }
 
 extension StoredObject {
+  /// The `spec.replicas` of a workload.
+  var specReplicas: Int64? { AnyKind.Workload(self).spec.replicas }
+
   var isActive: Bool { !meta.isBeingDeleted && pod?.isTerminal == false }
   var isAvailable: Bool { isActive && pod?.isReady == true }
 }

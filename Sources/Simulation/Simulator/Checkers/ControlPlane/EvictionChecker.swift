@@ -1,5 +1,4 @@
 import Base
-import JSON
 import Objects
 
 /// Checks that a pod is evicted only after its node's heartbeat was missing for the pod's
@@ -36,17 +35,14 @@ struct EvictionChecker: HistoryChecker {
   /// Returns the pod that this revision deletes with an eviction event.
   private static func evicted(_ moment: ObservedRevision) -> StoredObject? {
     let isEviction = moment.changes.contains { change in
-      change.kind == .event && change.created?.json["reason"]?.string == "TaintManagerEviction"
+      change.createdEvent?.reason == "TaintManagerEviction"
     }
     guard isEviction else { return nil }
     return moment.changes.first { $0.kind == .pod && $0.isDeletion }?.old
   }
 
   private static func toleratedSeconds(_ pod: StoredObject) -> Int64 {
-    let tolerations = pod.json["spec"]?["tolerations"]?.array ?? []
-    let unreachable = tolerations.first {
-      $0["key"]?.string == "node.kubernetes.io/unreachable"
-    }
-    return unreachable?["tolerationSeconds"]?.int64 ?? 0
+    let tolerations = CoreV1.Pod(pod).spec.tolerations
+    return tolerations.first { $0.key == "node.kubernetes.io/unreachable" }?.tolerationSeconds ?? 0
   }
 }

@@ -1,4 +1,3 @@
-import JSON
 import Objects
 import ReconcilerKit
 
@@ -35,7 +34,7 @@ struct SurgeChecker: HistoryChecker {
       guard set.objectKey?.kind == .replicaSet,
         set.meta.controller?.uid == deployment.meta.uid
       else { return sum }
-      let desired = set.json["spec"]?["replicas"]?.int64 ?? 0
+      let desired = set.specReplicas ?? 0
       return sum + max(desired, Int64(view.activePods(ofSet: set.meta.uid).count))
     }
   }

@@ -1,5 +1,5 @@
 import Base
-import JSON
+import Objects
 import ReconcilerKit
 
 /// A scenario for one controller in the `workloads` simulation. Each is listed in
@@ -24,17 +24,14 @@ extension WorkloadScenario {
   static func template(
     app: String, image: String = "app:v1", restartPolicy: String = "Always",
     runMilliseconds: Int? = nil, exitCode: Int = 0
-  ) -> JSONValue {
-    var metadata = JSONObject()
-    metadata["labels"] = ["app": .string(app)]
+  ) -> CoreV1.PodTemplateSpec {
+    var template = CoreV1.PodTemplateSpec { $0.metadata.labels["app"] = app }
     if let runMilliseconds {
-      metadata["annotations"] = [
-        "keelson.dev/hollow-run-time": .string("\(runMilliseconds)ms"),
-        "keelson.dev/hollow-exit-code": .string("\(exitCode)"),
-      ]
+      template.metadata.annotations["keelson.dev/hollow-run-time"] = "\(runMilliseconds)ms"
+      template.metadata.annotations["keelson.dev/hollow-exit-code"] = "\(exitCode)"
     }
-    var spec = UserWorkload.podSpec(image: image).object ?? JSONObject()
-    spec["restartPolicy"] = .string(restartPolicy)
-    return ["metadata": .object(metadata), "spec": .object(spec)]
+    template.spec = UserWorkload.podSpec(image: image)
+    template.spec.restartPolicy = restartPolicy
+    return template
   }
 }

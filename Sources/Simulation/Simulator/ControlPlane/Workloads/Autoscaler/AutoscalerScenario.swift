@@ -48,7 +48,7 @@ struct AutoscalerScenario: WorkloadScenario {
   var milestones: [Milestone] {
     ["cpu resource above target", "All metrics below target"].map { reason in
       Milestone("a rescale for \(reason)") {
-        $0.kind == .event && $0.new?.json["message"]?.string?.hasSuffix(reason) == true
+        $0.kind == .event && $0.new.map(CoreV1.Event.init)?.message.hasSuffix(reason) == true
       }
     }
   }
@@ -66,7 +66,7 @@ struct AutoscalerScenario: WorkloadScenario {
   }
 
   private func replicas(in view: ClusterView) -> Int64 {
-    view[workload.key]?.json["spec"]?["replicas"]?.int64 ?? 0
+    view[workload.key]?.specReplicas ?? 0
   }
 
   private var spec: JSONValue {
@@ -88,7 +88,7 @@ struct AutoscalerScenario: WorkloadScenario {
 
   /// Annotates the autoscaler with the usage that each pod should report.
   private static func load(_ usage: String) -> UserAction {
-    .edit(key, "metadata") { $0["annotations"] = ["load": .string(usage)] }
+    .edit(key, as: AnyKind.Object.self) { $0.metadata.annotations = StringMap(["load": usage]) }
   }
 
   private static func spreadLoad(_ context: inout UserAction.Context) -> Step? {
@@ -97,10 +97,8 @@ struct AutoscalerScenario: WorkloadScenario {
         $0.pod?.isReady == true && $0.meta.annotations[HollowNode.usageAnnotation] != load
       })
     else { return nil }
-    var json = pod.json
-    json.edit("metadata") {
-      $0.edit("annotations") { $0[HollowNode.usageAnnotation] = .string(load) }
-    }
-    return Step([.update(from: pod, to: json)])
+    var changed = CoreV1.Pod(pod)
+    changed.metadata.annotations[HollowNode.usageAnnotation] = load
+    return Step([.update(from: pod, to: changed.json)])
   }
 }

@@ -1,5 +1,4 @@
 import Base
-import JSON
 import Objects
 
 /// Checks each replica change of an autoscaled workload: it respects the bounds and the rate limit,
@@ -29,13 +28,14 @@ struct ScalingChecker: HistoryChecker {
 
   mutating func check(_ moment: ObservedRevision) -> String? {
     guard let change = moment.changes.first(where: { $0.key == .object(target) }),
-      let old = change.old?.json["spec"]?["replicas"]?.int64,
-      let new = change.new?.json["spec"]?["replicas"]?.int64, old != new
+      let old = change.old?.specReplicas,
+      let new = change.new?.specReplicas, old != new
     else { return nil }
     let summary = "\(target.name) went from \(old) to \(new) replicas"
-    let status = moment.changes.first { $0.kind == .horizontalPodAutoscaler }?.new?.json["status"]
-    guard status?["desiredReplicas"]?.int64 == new,
-      let time = status?["lastScaleTime"]?.string.flatMap(WallTime.init(rfc3339:))
+    let status = moment.changes.first { $0.kind == .horizontalPodAutoscaler }?.new.map {
+      AutoscalingV2.HorizontalPodAutoscaler($0).status
+    }
+    guard status?.desiredReplicas == new, let time = status?.lastScaleTime
     else { return "\(summary), and no autoscaler says so" }
     guard limits.replicas.contains(new) else { return "\(summary), outside of \(limits.replicas)" }
     peak = max(peak, old)

@@ -1,5 +1,4 @@
 import Base
-import JSON
 import Objects
 import ReconcilerKit
 
@@ -15,7 +14,7 @@ struct CanaryChecker: HistoryChecker {
   mutating func check(_ moment: ObservedRevision) -> String? {
     let view = moment.view
     for pod in view.objects(.pod) where !pod.meta.isBeingDeleted {
-      guard view.configMap(of: pod)?.json["immutable"] == true else {
+      guard view.configMap(of: pod)?.immutable == true else {
         return "\(pod.meta.name) reads no immutable copy"
       }
       if pod.isAvailable, let set = pod.meta.controller?.uid, firstReady[set] == nil {
@@ -36,14 +35,15 @@ struct CanaryChecker: HistoryChecker {
   }
 
   private static func size(_ set: StoredObject?) -> Int64 {
-    set?.json["spec"]?["replicas"]?.int64 ?? 0
+    set?.specReplicas ?? 0
   }
 }
 
 extension ClusterView {
   /// Returns the ConfigMap of a pod's first volume.
-  func configMap(of pod: StoredObject) -> StoredObject? {
-    let name = pod.json["spec"]?["volumes"]?[0]?["configMap"]?["name"]?.string
+  func configMap(of pod: StoredObject) -> CoreV1.ConfigMap? {
+    let name = CoreV1.Pod(pod).spec.volumes.first?.configMap?.name
     return name.flatMap { self[ObjectKey(.configMap, namespace: pod.meta.namespace, name: $0)] }
+      .map(CoreV1.ConfigMap.init)
   }
 }

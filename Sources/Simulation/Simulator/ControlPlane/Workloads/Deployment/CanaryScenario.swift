@@ -30,7 +30,9 @@ struct CanaryScenario: WorkloadScenario {
 
   init(random: inout PRNG, plan: inout ControlPlan) {
     func setImage(_ image: String) -> UserAction {
-      .edit(Self.web) { $0["template"] = Self.template(app: "web", image: image) }
+      .edit(Self.web, as: AppsV1.Deployment.self) {
+        $0.spec.template = Self.template(app: "web", image: image)
+      }
     }
     func awaitStable(_ image: String) -> UserAction {
       .wait(until: "\(image) is stable") { Self.differences(in: $0, image: image).isEmpty }
@@ -73,7 +75,7 @@ struct CanaryScenario: WorkloadScenario {
       "metadata": ["annotations": [ReplicaOverride.strategyAnnotation: .string(strategy)]],
       "spec": [
         "replicas": 2, "selector": ["matchLabels": ["app": "web"]],
-        "template": template(app: "web"),
+        "template": template(app: "web").value,
       ],
     ]
   }

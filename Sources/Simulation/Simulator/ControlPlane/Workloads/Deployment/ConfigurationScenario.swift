@@ -17,13 +17,13 @@ struct ConfigurationScenario: WorkloadScenario {
   ]
   let checkers: [any HistoryChecker] = [CanaryChecker()]
   let milestones = [
-    Milestone("a rollout is reverted") { $0.created?.json["reason"] == "RolloutReverted" }
+    Milestone("a rollout is reverted") { $0.createdEvent?.reason == "RolloutReverted" }
   ]
   let actions: [UserAction]
 
   init(random: inout PRNG, plan: inout ControlPlan) {
-    func setColor(_ colour: JSONValue) -> UserAction {
-      .edit(Self.configMapKey, "data") { $0["colour"] = colour }
+    func setColor(_ colour: String) -> UserAction {
+      .edit(Self.configMapKey, as: CoreV1.ConfigMap.self) { $0.data["colour"] = colour }
     }
     actions = [
       .create(Self.configMapKey, ["data": ["colour": "red"]]),
@@ -32,32 +32,32 @@ struct ConfigurationScenario: WorkloadScenario {
       .sleep(for: .seconds(random.below(6))), setColor("blue"), .deleteAnyPod(),
       .wait(until: "all pods are blue") { Self.differences(in: $0).isEmpty },
       // Enable reverting only now, because faults could make healthy rollouts miss their deadline.
-      .edit(Self.web, "metadata") {
-        $0.edit("annotations") { $0["keelson.dev/revert-on-failure"] = "true" }
+      .edit(Self.web, as: AppsV1.Deployment.self) {
+        $0.metadata.annotations["keelson.dev/revert-on-failure"] = "true"
       },
       .wait(until: "a revert has a goal") { view in
         view.objects(.replicaSet).contains {
           $0.meta.annotations["keelson.dev/last-complete"] != nil
         }
       },
-      .edit(Self.web) { spec in
-        spec["paused"] = true
-        spec.edit("template") { $0.edit("spec") { $0["nodeSelector"] = ["no": "node"] } }
+      .edit(Self.web, as: AppsV1.Deployment.self) {
+        $0.spec.paused = true
+        $0.spec.template.spec.nodeSelector = StringMap(["no": "node"])
       },
-      setColor("black"), .edit(Self.web) { $0["paused"] = nil },
+      setColor("black"), .edit(Self.web, as: AppsV1.Deployment.self) { $0.spec.paused = false },
     ]
   }
 
   private static func deployment(surge: Int64) -> JSONValue {
-    var template = template(app: "web").object ?? JSONObject()
-    template.edit("spec") { $0["volumes"] = [["name": "v", "configMap": ["name": "paint"]]] }
+    var template = template(app: "web")
+    template.spec.volumes = [.init(value: ["name": "v", "configMap": ["name": "paint"]])]
     let annotations: JSONValue = [
       "keelson.dev/rollout-on-change": "true", "keelson.dev/canary-seconds": "4",
     ]
     return [
       "metadata": ["annotations": annotations],
       "spec": [
-        "replicas": 3, "selector": ["matchLabels": ["app": "web"]], "template": .object(template),
+        "replicas": 3, "selector": ["matchLabels": ["app": "web"]], "template": template.value,
         "progressDeadlineSeconds": 8, "revisionHistoryLimit": 1,
         "strategy": ["rollingUpdate": ["maxSurge": .number(surge), "maxUnavailable": 1]],
       ],
@@ -70,13 +70,13 @@ struct ConfigurationScenario: WorkloadScenario {
 
   private static func differences(in view: ClusterView) -> [String] {
     guard let deployment = view[web] else { return ["web is missing"] }
-    let status = deployment.json["status"]
+    let status = AppsV1.Deployment(deployment).status
     let isComplete =
-      status?["observedGeneration"]?.int64 == deployment.meta.generation
-      && ["replicas", "updatedReplicas", "availableReplicas"].allSatisfy { status?[$0] == 3 }
+      status.observedGeneration == deployment.meta.generation
+      && [status.replicas, status.updatedReplicas, status.availableReplicas] == [3, 3, 3]
     let colours = view.objects(.pod).map { pod in
       pod.isAvailable
-        ? view.configMap(of: pod)?.json["data"]?["colour"]?.string ?? "?" : "not ready"
+        ? view.configMap(of: pod)?.data["colour"] ?? "?" : "not ready"
     }
     return EndState.differences(expected: ["blue", "blue", "blue"], found: colours)
       + (isComplete ? [] : ["the rollout is not complete"])

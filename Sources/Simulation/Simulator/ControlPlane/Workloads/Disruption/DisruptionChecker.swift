@@ -1,4 +1,3 @@
-import JSON
 import Objects
 import ReconcilerKit
 
@@ -18,22 +17,24 @@ struct DisruptionChecker: HistoryChecker {
     guard change.kind == .pod, change.isDeletion, change.old?.isAvailable == true else {
       return false
     }
-    let conditions = change.new?.json["status"]?["conditions"]?.array ?? []
-    return conditions.contains { $0["reason"] == "EvictionByEvictionAPI" }
+    let conditions = change.new.map(CoreV1.Pod.init)?.status.conditions ?? []
+    return conditions.contains { $0.reason == "EvictionByEvictionAPI" }
   }
 
   mutating func check(_ moment: ObservedRevision) -> String? {
     let healthy = moment.view.objects(.pod).count(where: \.isAvailable)
-    let status = moment.view.objects(.podDisruptionBudget).first?.json["status"]
+    let status = moment.view.objects(.podDisruptionBudget).first.map {
+      PolicyV1.PodDisruptionBudget($0).status
+    }
     if moment.changes.contains(where: Self.isEviction) {
       maxHealthySinceEviction = healthy
-      let needed = max(healthyMin, status?["desiredHealthy"]?.int64 ?? 0)
+      let needed = max(healthyMin, status?.desiredHealthy ?? 0)
       return healthy < needed ? "an eviction leaves \(healthy) healthy pods of \(needed)" : nil
     }
     maxHealthySinceEviction = max(maxHealthySinceEviction, healthy)
     guard !moment.isWrittenByUser,
       moment.changes.contains(where: { $0.kind == .podDisruptionBudget }),
-      let counted = status?["currentHealthy"]?.int64, counted > maxHealthySinceEviction
+      let counted = status?.currentHealthy, counted > maxHealthySinceEviction
     else { return nil }
     return
       "\(counted) pods count as healthy; \(maxHealthySinceEviction) were since the last eviction"

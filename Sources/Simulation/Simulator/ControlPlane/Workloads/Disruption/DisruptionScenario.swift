@@ -31,11 +31,10 @@ struct DisruptionScenario: WorkloadScenario {
   init(random: inout PRNG, plan: inout ControlPlan) {
     rule = Self.rules[random.below(Self.rules.count)]
     web.replicas = 3 + random.below(2)
-    var spec = JSONObject()
-    spec["selector"] = ["matchLabels": ["app": "web"]]
-    spec[rule.field] = rule.value
-    if random.chance(Ratio(1, in: 2)) { spec["unhealthyPodEvictionPolicy"] = "AlwaysAllow" }
-    actions = [.create(web.key, .object(web.json)), .create(Self.budget, ["spec": .object(spec)])]
+    var spec = PolicyV1.PodDisruptionBudgetSpec { $0.selector = .init(app: "web") }
+    spec.json[rule.field] = rule.value
+    if random.chance(Ratio(1, in: 2)) { spec.unhealthyPodEvictionPolicy = "AlwaysAllow" }
+    actions = [.create(web.key, .object(web.json)), .create(Self.budget, ["spec": spec.value])]
     for _ in 0..<3 {
       actions.append(Self.evict(where: \.isAvailable))
       switch random.below(4) {
@@ -44,7 +43,7 @@ struct DisruptionScenario: WorkloadScenario {
       case 2: web.replicas = 3 + random.below(2)
       default: web.version = 2
       }
-      actions.append(.edit(web.key, change: web.change))
+      actions.append(.edit(web.key, as: AnyKind.Workload.self, change: web.change))
     }
   }
 
@@ -56,7 +55,7 @@ struct DisruptionScenario: WorkloadScenario {
     ]
     let status = cluster.view[Self.budget]?.json["status"]?.object?.without("conditions")
     let pods = cluster.view.objects(.pod).map {
-      "\($0.json["spec"]?["containers"]?[0]?["image"]?.string ?? "?") ready=\($0.isAvailable)"
+      "\($0.firstImage) ready=\($0.isAvailable)"
     }
     return EndState.differences(
       expected: expected + repeatElement("app:v\(web.version) ready=true", count: web.replicas),
@@ -77,8 +76,8 @@ struct DisruptionScenario: WorkloadScenario {
     evictAll.isRepeated = true
     let key = ObjectKey(.node, name: node)
     return [
-      .edit(key) { $0["unschedulable"] = true }, evictAll,
-      .edit(key) { $0["unschedulable"] = false },
+      .edit(key, as: CoreV1.Node.self) { $0.spec.unschedulable = true }, evictAll,
+      .edit(key, as: CoreV1.Node.self) { $0.spec.unschedulable = false },
     ]
   }
 

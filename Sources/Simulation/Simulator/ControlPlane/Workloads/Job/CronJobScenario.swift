@@ -35,7 +35,7 @@ struct CronJobScenario: WorkloadScenario {
         }
         return last > createdAt
       }
-      actions += [started, .edit(key) { $0["suspend"] = true }]
+      actions += [started, .edit(key, as: BatchV1.CronJob.self) { $0.spec.suspend = true }]
     }
   }
 
@@ -43,9 +43,9 @@ struct CronJobScenario: WorkloadScenario {
     let view = cluster.view
     let unconverged = view.objects(.cronJob).filter { cronJob in
       let finalConditions = view.dependents(of: cronJob.meta.uid).map {
-        $0.finalJobCondition?["type"]
+        $0.finalJobCondition?.type
       }
-      return cronJob.json["status"]?["active"] != nil || finalConditions.count > historyLimit
+      return !BatchV1.CronJob(cronJob).status.active.isEmpty || finalConditions.count > historyLimit
         || finalConditions.contains { $0 != "Complete" }
     }
     let orphans = view.objects(.pod).filter {
@@ -61,7 +61,7 @@ struct CronJobScenario: WorkloadScenario {
     let spec: JSONValue = [
       "schedule": "* * * * *", "timeZone": "Asia/Kathmandu", "concurrencyPolicy": policy,
       "successfulJobsHistoryLimit": .number(historyLimit), "failedJobsHistoryLimit": 0,
-      "jobTemplate": ["spec": ["backoffLimit": 0, "template": template]],
+      "jobTemplate": ["spec": ["backoffLimit": 0, "template": template.value]],
     ]
     return .create(key, ["spec": spec])
   }
@@ -88,7 +88,8 @@ private struct CronStartChecker: HistoryChecker {
     guard let job = moment.changes.first(where: { $0.kind == .job })?.created else { return nil }
     let name = job.meta.name
     guard let owner = moment.view.object(uid: job.meta.controller?.uid ?? ""),
-      let spec = owner.json["spec"], spec["suspend"] != true, let createdAt = job.meta.creationTime,
+      case let spec = BatchV1.CronJob(owner).spec, spec.suspend != true,
+      let createdAt = job.meta.creationTime,
       let text = job.meta.annotations["batch.kubernetes.io/cronjob-scheduled-timestamp"],
       let time = WallTime(rfc3339: text)
     else { return "\(name) is not scheduled" }
@@ -99,12 +100,10 @@ private struct CronStartChecker: HistoryChecker {
       return "\(name) is started again"
     }
     let running = moment.view.dependents(of: owner.meta.uid).count { $0.finalJobCondition == nil }
-    return running > 1 && spec["concurrencyPolicy"] != "Allow" ? "\(name) runs beside another" : nil
+    return running > 1 && spec.concurrencyPolicy != "Allow" ? "\(name) runs beside another" : nil
   }
 }
 
 extension StoredObject {
-  fileprivate var lastScheduleTime: WallTime? {
-    json["status"]?["lastScheduleTime"]?.string.flatMap(WallTime.init(rfc3339:))
-  }
+  fileprivate var lastScheduleTime: WallTime? { BatchV1.CronJob(self).status.lastScheduleTime }
 }

@@ -1,4 +1,3 @@
-import JSON
 import ObjectRules
 import Objects
 import ReconcilerKit
@@ -10,14 +9,15 @@ struct JobParallelismChecker: HistoryChecker {
 
   func check(_ moment: ObservedRevision) -> String? {
     guard let pod = moment.changes.first(where: { $0.kind == .pod })?.created else { return nil }
-    guard let job = moment.view.job(of: pod), let spec = job.json["spec"], spec["suspend"] != true,
+    guard let job = moment.view.job(of: pod), case let spec = BatchV1.Job(job).spec,
+      spec.suspend != true,
       job.jobCondition("FailureTarget") == nil, job.jobCondition("SuccessCriteriaMet") == nil
     else { return "\(pod.meta.name) is made for a Job that wants no pods" }
-    let awaitsTermination = spec["podReplacementPolicy"] == "Failed"
+    let awaitsTermination = spec.podReplacementPolicy == "Failed"
     let activePods = moment.view.dependents(of: job.meta.uid).filter {
       $0.mayRun && (awaitsTermination || !$0.meta.isBeingDeleted)
     }
-    if activePods.count > spec["parallelism"]?.int64 ?? 0 {
+    if activePods.count > spec.parallelism ?? 0 {
       return "\(job.meta.name) has \(activePods.count) pods at once"
     }
     guard let index = pod.completionIndex else { return nil }
@@ -70,15 +70,15 @@ struct JobCountChecker: HistoryChecker {
 
   private func validate(_ job: StoredObject, in view: ClusterView) -> String? {
     let tally = tallies[job.meta.uid] ?? Tally()
-    let succeeded = job.json["status"]?["succeeded"]?.int64 ?? 0
-    let failed = job.json["status"]?["failed"]?.int64 ?? 0
+    let status = BatchV1.Job(job).status
+    let (succeeded, failed) = (status.succeeded, status.failed)
     let isFinished = job.finalJobCondition != nil
     if isFinished, view.dependents(of: job.meta.uid).contains(where: \.mayRun) {
       return "has finished while a pod may run"
     }
     let released = tally.succeeded + tally.failed
     let isValid: Bool
-    if job.json["spec"]?["completionMode"] == "Indexed" {
+    if BatchV1.Job(job).spec.completionMode == "Indexed" {
       isValid =
         job.completedIndexes.union(tally.succeededIndexes) == tally.succeededIndexes
         && succeeded == job.completedIndexes.count && failed <= released
@@ -94,14 +94,14 @@ struct JobCountChecker: HistoryChecker {
 /// The checkers parse Jobs and pods independently, so that they do not share a reconciler's bugs.
 extension StoredObject {
   /// The final condition of a Job that has finished.
-  var finalJobCondition: JSONValue? { jobCondition("Complete") ?? jobCondition("Failed") }
+  var finalJobCondition: Condition? { jobCondition("Complete") ?? jobCondition("Failed") }
 
-  fileprivate func jobCondition(_ type: JSONValue) -> JSONValue? {
-    json["status"]?["conditions"]?.array?.first { $0["type"] == type && $0["status"] == "True" }
+  fileprivate func jobCondition(_ type: String) -> Condition? {
+    BatchV1.Job(self).status.conditions.first { $0.type == type && $0.status == "True" }
   }
 
   fileprivate var completedIndexes: JobIndexes {
-    JobIndexes(stored: json["status"]?["completedIndexes"]?.string, completions: .max)
+    JobIndexes(stored: BatchV1.Job(self).status.completedIndexes, completions: .max)
   }
 
   fileprivate var completionIndex: Int64? {

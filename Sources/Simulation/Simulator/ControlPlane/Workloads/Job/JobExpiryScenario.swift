@@ -23,11 +23,13 @@ struct JobExpiryScenario: WorkloadScenario {
         app: key.name, restartPolicy: "Never", runMilliseconds: 1 + random.below(4_000),
         exitCode: exitCode)
       let spec: JSONValue = [
-        "backoffLimit": 0, "ttlSecondsAfterFinished": .number(seconds), "template": template,
+        "backoffLimit": 0, "ttlSecondsAfterFinished": .number(seconds), "template": template.value,
       ]
       actions.append(.create(key, ["spec": spec]))
     }
-    var extendTTL = UserAction.edit(keys[1]) { $0["ttlSecondsAfterFinished"] = 25 }
+    var extendTTL = UserAction.edit(keys[1], as: BatchV1.Job.self) {
+      $0.spec.ttlSecondsAfterFinished = 25
+    }
     extendTTL.isOptional = true
     actions += [.sleep(for: .seconds(seconds)), extendTTL]
   }
@@ -46,10 +48,8 @@ private struct JobExpiryChecker: HistoryChecker {
       return nil
     }
     // The clocks of processes are less than a second ahead.
-    guard
-      let end = job.finalJobCondition?["lastTransitionTime"]?.string.flatMap(
-        WallTime.init(rfc3339:)),
-      let seconds = job.json["spec"]?["ttlSecondsAfterFinished"]?.int64,
+    guard let end = job.finalJobCondition?.lastTransitionTime,
+      let seconds = BatchV1.Job(job).spec.ttlSecondsAfterFinished,
       end.adding(seconds: seconds - 1) < moment.at.wall
     else { return "\(job.meta.name) is deleted early" }
     return nil

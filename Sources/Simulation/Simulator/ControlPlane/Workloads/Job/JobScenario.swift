@@ -13,7 +13,7 @@ struct JobScenario: WorkloadScenario {
   let reconcilers: [any Reconciler] = [JobReconciler()]
   let checkers: [any HistoryChecker] = [JobParallelismChecker(), JobCountChecker()]
   let milestones = [
-    Milestone("a Job completes") { $0.new?.finalJobCondition?["type"] == "Complete" }
+    Milestone("a Job completes") { $0.new?.finalJobCondition?.type == "Complete" }
   ]
   private(set) var actions: [UserAction] = []
   /// The expected final condition of each remaining Job.
@@ -25,11 +25,11 @@ struct JobScenario: WorkloadScenario {
     // Each consecutive lost pod doubles the backoff of the next, up to ten minutes.
     plan.convergenceTimeout = .seconds(900)
     var spec = Self.spec(&random)
-    spec["completionMode"] = "Indexed"
-    if random.chance(Ratio(1, in: 2)) { spec["backoffLimitPerIndex"] = 50 }
+    spec.completionMode = "Indexed"
+    if random.chance(Ratio(1, in: 2)) { spec.backoffLimitPerIndex = 50 }
     actions = [
-      .create(Self.plain, ["spec": .object(Self.spec(&random))]),
-      .create(Self.indexed, ["spec": .object(spec)]),
+      .create(Self.plain, ["spec": Self.spec(&random).value]),
+      .create(Self.indexed, ["spec": spec.value]),
     ]
     for _ in 0..<plan.actionCount / 2 { actions += Self.randomDisruption(&random) }
     addThird(&random)
@@ -37,7 +37,7 @@ struct JobScenario: WorkloadScenario {
 
   func differences(in cluster: ControlCluster) -> [String] {
     let found = cluster.view.objects(.job).map {
-      "\($0.meta.name) \($0.finalJobCondition?["type"]?.string ?? "unfinished")"
+      "\($0.meta.name) \($0.finalJobCondition?.type ?? "unfinished")"
     }
     let withFinalizers = cluster.view.objects(.pod).filter { !$0.meta.finalizers.isEmpty }
     return EndState.differences(expected: expectedConditions, found: found)
@@ -48,25 +48,28 @@ struct JobScenario: WorkloadScenario {
     ObjectKey(.job, namespace: "default", name: name)
   }
 
-  private static func spec(_ random: inout PRNG) -> JSONObject {
-    var spec = JSONObject()
-    spec["completions"] = 3
-    spec["parallelism"] = .number(Int64(1 + random.below(2)))
-    spec["backoffLimit"] = 50
-    spec["podReplacementPolicy"] = random.chance(Ratio(1, in: 2)) ? "Failed" : "TerminatingOrFailed"
-    spec["template"] = template(
+  private static func spec(_ random: inout PRNG) -> BatchV1.JobSpec {
+    var spec = BatchV1.JobSpec.empty
+    spec.completions = 3
+    spec.parallelism = Int64(1 + random.below(2))
+    spec.backoffLimit = 50
+    spec.podReplacementPolicy = random.chance(Ratio(1, in: 2)) ? "Failed" : "TerminatingOrFailed"
+    spec.template = template(
       app: "work", restartPolicy: "Never", runMilliseconds: 500 + random.below(8_000))
     return spec
   }
 
   private static func randomDisruption(_ random: inout PRNG) -> [UserAction] {
-    let size = JSONValue.number(Int64(1 + random.below(4)))
+    func edit(_ key: ObjectKey, _ change: @escaping (inout BatchV1.JobSpec) -> Void) -> UserAction {
+      .edit(key, as: BatchV1.Job.self) { change(&$0.spec) }
+    }
+    let size = Int64(1 + random.below(4))
     switch random.below(4) {
     case 0:
       let key = random.chance(Ratio(1, in: 2)) ? plain : indexed
-      return [.edit(key) { $0["suspend"] = true }, .edit(key) { $0["suspend"] = false }]
-    case 1: return [.edit(plain) { $0["parallelism"] = size }]
-    case 2: return [.edit(indexed) { ($0["completions"], $0["parallelism"]) = (size, size) }]
+      return [edit(key) { $0.suspend = true }, edit(key) { $0.suspend = false }]
+    case 1: return [edit(plain) { $0.parallelism = size }]
+    case 2: return [edit(indexed) { ($0.completions, $0.parallelism) = (size, size) }]
     default: return [.deleteAnyPod()]
     }
   }
@@ -78,15 +81,15 @@ struct JobScenario: WorkloadScenario {
       runMilliseconds: 1_000, exitCode: 1)
     guard random.chance(Ratio(1, in: 2)) else {
       let specs: [JSONValue] = [
-        ["backoffLimit": 1, "template": failing],
-        ["activeDeadlineSeconds": 5, "template": endless],
+        ["backoffLimit": 1, "template": failing.value],
+        ["activeDeadlineSeconds": 5, "template": endless.value],
       ]
       actions.append(.create(Self.third, ["spec": specs[random.below(specs.count)]]))
       return expectedConditions.append("third Failed")
     }
     let policies: [DeleteOptions.Propagation] = [.background, .foreground, .orphan]
     actions += [
-      .create(Self.third, ["spec": ["parallelism": 2, "template": endless]]),
+      .create(Self.third, ["spec": ["parallelism": 2, "template": endless.value]]),
       .delete(Self.third, DeleteOptions(propagation: policies[random.below(policies.count)])),
     ]
   }

@@ -1,4 +1,3 @@
-import JSON
 import Objects
 import ReconcilerKit
 
@@ -17,9 +16,9 @@ struct PreemptionChecker: HistoryChecker {
   }
 
   static func isPreemption(_ change: ObservedRevision.Change) -> Bool {
-    let conditions = change.new?.json["status"]?["conditions"]?.array ?? []
+    let conditions = change.new.map(CoreV1.Pod.init)?.status.conditions ?? []
     return change.kind == .pod && change.isDeletion
-      && conditions.contains { $0["reason"] == "PreemptionByScheduler" }
+      && conditions.contains { $0.reason == "PreemptionByScheduler" }
   }
 
   mutating func check(_ moment: ObservedRevision) -> String? {
@@ -64,6 +63,7 @@ struct PreemptionChecker: HistoryChecker {
   }
 
   private static func nomination(of pod: StoredObject) -> String? {
-    pod.json["status"]?["nominatedNodeName"]?.string
+    let node = CoreV1.Pod(pod).status.nominatedNodeName
+    return node.isEmpty ? nil : node
   }
 }

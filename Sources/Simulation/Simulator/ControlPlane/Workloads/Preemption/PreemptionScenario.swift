@@ -64,7 +64,7 @@ struct PreemptionScenario: WorkloadScenario {
   /// budget protects.
   func differences(in cluster: ControlCluster) -> [String] {
     let pods = cluster.view.objects(.pod)
-    var differences = pods.filter { $0.json["status"]?["nominatedNodeName"] != nil }
+    var differences = pods.filter { !CoreV1.Pod($0).status.nominatedNodeName.isEmpty }
       .filter { $0.pod?.node.isEmpty == true }.map { "\($0.meta.name) is still nominated" }
     for node in cluster.plan.nodes {
       let count = cluster.view.pods(onNode: node).count(where: \.isAvailable)
@@ -78,23 +78,21 @@ struct PreemptionScenario: WorkloadScenario {
   }
 
   private static func create(_ role: Role, replicas: Int) -> UserAction {
-    var template = template(app: role.rawValue).object ?? JSONObject()
-    template.edit("spec") { spec in
-      var container = spec["containers"]?[0]?.object ?? JSONObject()
-      container["resources"] = ["requests": ["cpu": "2"]]
-      spec["containers"] = [.object(container)]
-      if role != .batch, role != .kept {
-        spec["priorityClassName"] = role == .polite ? "polite" : "high"
-      }
-      let term: JSONValue = [
-        "labelSelector": ["matchLabels": ["app": "batch"]], "topologyKey": "kubernetes.io/hostname",
-      ]
-      let required: JSONValue = ["requiredDuringSchedulingIgnoredDuringExecution": [term]]
-      if role == .fan { spec["affinity"] = ["podAffinity": required] }
-      if role == .loner { spec["affinity"] = ["podAntiAffinity": required] }
+    var template = template(app: role.rawValue)
+    template.spec.containers[0].resources.requests["cpu"] = Quantity("2")
+    if role != .batch, role != .kept {
+      template.spec.priorityClassName = role == .polite ? "polite" : "high"
+    }
+    let term = CoreV1.PodAffinityTerm {
+      ($0.labelSelector, $0.topologyKey) = (.init(app: "batch"), "kubernetes.io/hostname")
+    }
+    let required = CoreV1.PodAffinity { $0.requiredDuringSchedulingIgnoredDuringExecution = [term] }
+    if role == .fan { template.spec.affinity = .init { $0.podAffinity = required } }
+    if role == .loner {
+      template.spec.affinity = .init { $0.podAntiAffinity = .init(required.json) }
     }
     let spec: JSONValue = [
-      "replicas": .number(Int64(replicas)), "template": .object(template),
+      "replicas": .number(Int64(replicas)), "template": template.value,
       "selector": ["matchLabels": ["app": .string(role.rawValue)]],
     ]
     return .create(

@@ -22,7 +22,8 @@ struct ReplicationControllerScenario: WorkloadScenario {
       switch random.below(5) {
       case 0, 1:
         replicas = Int64(1 + random.below(6))
-        actions.append(.edit(Self.key) { [replicas] in $0["replicas"] = .number(replicas) })
+        actions.append(
+          .edit(Self.key, as: AnyKind.Workload.self) { [replicas] in $0.spec.replicas = replicas })
       case 2, 3: actions.append(.deleteAnyPod())
       default:
         let policies: [DeleteOptions.Propagation] = [.background, .foreground, .orphan]
@@ -33,7 +34,7 @@ struct ReplicationControllerScenario: WorkloadScenario {
   }
 
   private static func creation(replicas: Int64) -> UserAction {
-    .create(key, ["spec": ["replicas": .number(replicas), "template": template(app: "web")]])
+    .create(key, ["spec": ["replicas": .number(replicas), "template": template(app: "web").value]])
   }
 
   func differences(in cluster: ControlCluster) -> [String] {
@@ -55,7 +56,7 @@ private struct ReplicaCountChecker: HistoryChecker {
   func check(_ moment: ObservedRevision) -> String? {
     for pod in moment.changes.filter({ $0.kind == .pod }).compactMap(\.created) {
       let uid = pod.meta.controller?.uid ?? ""
-      let desired = moment.view.object(uid: uid)?.json["spec"]?["replicas"]?.int64 ?? 0
+      let desired = moment.view.object(uid: uid)?.specReplicas ?? 0
       let count = moment.view.activePods(ofSet: uid).count
       if count > desired { return "\(pod.meta.name) is made as pod \(count) of \(desired)" }
     }

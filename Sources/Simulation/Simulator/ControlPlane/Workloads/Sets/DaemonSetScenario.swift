@@ -40,10 +40,9 @@ struct DaemonSetScenario: RollingUpdateScenario {
 
   /// Taints a node and deletes its pods, which must not be recreated.
   private static func taintAndDrain(_ node: String) -> [UserAction] {
-    let taint = Taint(key: "closed", effect: .noSchedule).view.json
-    let addTaint = UserAction.edit(ObjectKey(.node, name: node)) { spec in
-      spec["taints"] = .array(
-        (spec["taints"]?.array ?? []).filter { $0["key"] != "closed" } + [.object(taint)])
+    let taint = Taint(key: "closed", effect: .noSchedule).view
+    let addTaint = UserAction.edit(ObjectKey(.node, name: node), as: CoreV1.Node.self) { node in
+      node.spec.taints = node.spec.taints.filter { $0.key != "closed" } + [taint]
     }
     var deletePods = UserAction("clear \(node)") { context in
       guard let pod = context.anyPod(where: { $0.pod?.requirements.pinnedNode == node }) else {

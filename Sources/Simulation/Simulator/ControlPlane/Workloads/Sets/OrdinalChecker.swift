@@ -1,5 +1,4 @@
 import Base
-import JSON
 import Objects
 import ReconcilerKit
 
@@ -15,9 +14,10 @@ struct OrdinalChecker: HistoryChecker {
   var unavailableOrdinals: Set<Int64> = []
 
   mutating func check(_ moment: ObservedRevision) -> String? {
-    guard let spec = moment.view[StatefulSetScenario.key]?.json["spec"] else { return nil }
-    let start = spec["ordinals"]?["start"]?.int64 ?? 0
-    let desired = start..<start + (spec["replicas"]?.int64 ?? 0)
+    guard let set = moment.view[StatefulSetScenario.key] else { return nil }
+    let spec = AppsV1.StatefulSet(set).spec
+    let start = spec.ordinals?.start ?? 0
+    let desired = start..<start + (spec.replicas ?? 0)
     for change in moment.changes where change.kind == .persistentVolumeClaim && change.isDeletion {
       guard let claim = change.old, desired.contains(Self.ordinal(of: claim)) else { continue }
       return "the claim \(claim.meta.name) is deleted although its ordinal is wanted"
@@ -45,7 +45,7 @@ struct OrdinalChecker: HistoryChecker {
       return isOrdered && !isInOrder ? "\(name) is deleted before its successor is gone" : nil
     }
     guard deleted.isServing else { return nil }
-    let partition = spec["updateStrategy"]?["rollingUpdate"]?["partition"]?.int64 ?? 0
+    let partition = spec.updateStrategy.rollingUpdate?.partition ?? 0
     guard ordinal >= start + partition else { return "\(name) is updated below the partition" }
     unavailableOrdinals = unavailableOrdinals.filter(desired.contains).union([ordinal])
     return unavailableOrdinals.count > maxUnavailable

@@ -10,21 +10,19 @@ protocol RollingUpdateScenario: WorkloadScenario {
 extension RollingUpdateScenario {
   /// Creates the set with the image `app:v1` and these additional spec fields.
   static func create(_ fields: JSONValue) -> UserAction {
-    var spec = fields.object ?? JSONObject()
-    spec["selector"] = ["matchLabels": ["app": .string(key.name)]]
-    spec["template"] = template(app: key.name)
-    spec["revisionHistoryLimit"] = 1
-    return .create(key, ["spec": .object(spec)])
+    var spec = AnyKind.WorkloadSpec(value: fields)
+    spec.json["selector"] = MetaV1.LabelSelector(app: key.name).value
+    spec.template = template(app: key.name)
+    spec.revisionHistoryLimit = 1
+    return .create(key, ["spec": spec.value])
   }
 
   /// Changes the template. Pods of the image `broken` never become ready.
   static func rollOut(to image: String) -> UserAction {
-    .edit(key) { spec in
-      spec["template"] = template(app: key.name, image: image)
+    .edit(key, as: AnyKind.Workload.self) { set in
+      set.spec.template = template(app: key.name, image: image)
       guard image == "broken" else { return }
-      spec.edit("template") { template in
-        template.edit("spec") { $0["readinessGates"] = [["conditionType": "example.com/never"]] }
-      }
+      set.spec.template.spec.readinessGates = [.init { $0.conditionType = "example.com/never" }]
     }
   }
 
@@ -47,23 +45,25 @@ extension RollingUpdateScenario {
   /// Reports the status counters that differ from `count`, and a wrong number of
   /// ControllerRevisions.
   func differences(of counters: [String], from count: Int, in view: ClusterView) -> [String] {
-    guard let set = view[Self.key], let status = set.json["status"],
-      status["observedGeneration"]?.int64 == set.meta.generation
+    guard let set = view[Self.key], case let status = AnyKind.Object(set).status,
+      status.observedGeneration == set.meta.generation
     else { return ["the set's last change is not observed"] }
-    return counters.filter { status[$0]?.int64 != Int64(count) }.map { "\($0) is not \(count)" }
+    return counters.filter { status.json[$0]?.int64 != Int64(count) }.map {
+      "\($0) is not \(count)"
+    }
       + (view.objects(.controllerRevision).count == 2 ? [] : ["there are not two revisions"])
   }
 }
 
 extension StoredObject {
-  var firstImage: String { json["spec"]?["containers"]?.array?.first?["image"]?.string ?? "" }
+  var firstImage: String { CoreV1.Pod(self).spec.containers.first?.image ?? "" }
   var isServing: Bool { pod?.isReady == true && !meta.isBeingDeleted }
 }
 
 extension ObservedRevision {
   /// The previous state of the pod that its controller deleted in this revision.
   var podDeletedByController: StoredObject? {
-    guard changes.contains(where: { $0.created?.json["reason"] == "SuccessfulDelete" }) else {
+    guard changes.contains(where: { $0.createdEvent?.reason == "SuccessfulDelete" }) else {
       return nil
     }
     return changes.first { $0.kind == .pod && $0.isDeletion }?.old

@@ -55,12 +55,16 @@ struct StatefulSetScenario: RollingUpdateScenario {
         "podManagementPolicy": isOrdered ? "OrderedReady" : "Parallel",
         "updateStrategy": strategy(partition: 1),
       ]),
-      .edit(Self.key) { $0["replicas"] = 3 }, Self.waitForReadyPods(3), Self.rollOut(to: "app:v2"),
-      .deleteAnyPod(), .edit(Self.key) { $0["updateStrategy"] = strategy(partition: 0) },
+      .edit(Self.key, as: AppsV1.StatefulSet.self) { $0.spec.replicas = 3 },
+      Self.waitForReadyPods(3), Self.rollOut(to: "app:v2"),
+      .deleteAnyPod(),
+      .edit(Self.key, as: AppsV1.StatefulSet.self) {
+        $0.spec.updateStrategy = .init(value: strategy(partition: 0))
+      },
     ]
     actions =
       initialActions + Self.rollOutBrokenTemplate(thenRollTo: lastImage) + [
-        .edit(Self.key) { $0["replicas"] = .number(last) }
+        .edit(Self.key, as: AppsV1.StatefulSet.self) { $0.spec.replicas = last }
       ]
     // Pods are created and deleted one at a time, which is slow if controllers keep being killed.
     plan.convergenceTimeout = .seconds(600)

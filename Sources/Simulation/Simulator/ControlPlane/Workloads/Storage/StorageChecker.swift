@@ -13,7 +13,7 @@ struct StorageChecker: HistoryChecker {
     for change in moment.changes where change.kind == .persistentVolume {
       guard let volume = change.new else { continue }
       retained.remove(volume.meta.name)
-      if volume.json["spec"]?["persistentVolumeReclaimPolicy"] == "Retain" {
+      if CoreV1.PersistentVolume(volume).spec.persistentVolumeReclaimPolicy == "Retain" {
         retained.insert(volume.meta.name)
       }
     }
@@ -39,16 +39,18 @@ struct StorageChecker: HistoryChecker {
       change.old?.pod?.node != node
     else { return nil }
     return pod.claimKeys.first { key in
-      let name = view[key]?.json["spec"]?["volumeName"]?.string ?? ""
+      let name = view[key].map(CoreV1.PersistentVolumeClaim.init)?.spec.volumeName ?? ""
       return view[.desiredVolume(node: node, name: name)] == nil
     }.map { "\(pod.meta.name) goes to \(node), which does not have the volume of \($0.name)" }
   }
 
   private static func problem(withClaim claim: StoredObject, _ view: ClusterView) -> String? {
-    guard let name = claim.json["spec"]?["volumeName"]?.string else { return nil }
-    let holder = view[ObjectKey(.persistentVolume, name: name)]?.json["spec"]?["claimRef"]
-    guard holder?["uid"]?.string != claim.meta.uid else { return nil }
+    let name = CoreV1.PersistentVolumeClaim(claim).spec.volumeName
+    guard !name.isEmpty else { return nil }
+    let volume = view[ObjectKey(.persistentVolume, name: name)].map(CoreV1.PersistentVolume.init)
+    let holder = volume?.spec.claimRef
+    guard holder?.uid != claim.meta.uid else { return nil }
     return "\(claim.meta.name) is bound to \(name), which belongs to "
-      + (holder?["name"]?.string ?? "nobody")
+      + (holder?.name ?? "nobody")
   }
 }

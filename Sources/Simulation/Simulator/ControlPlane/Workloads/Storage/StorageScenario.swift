@@ -16,8 +16,12 @@ struct StorageScenario: WorkloadScenario {
   ]
   let checkers: [any HistoryChecker] = [StorageChecker()]
   let milestones = [
-    Milestone("a volume is released") { $0.new?.json["status"]?["phase"] == "Released" },
-    Milestone("a volume grows") { $0.new?.json["spec"]?["capacity"]?["storage"] == "2Gi" },
+    Milestone("a volume is released") {
+      $0.new.map(CoreV1.PersistentVolume.init)?.status.phase == "Released"
+    },
+    Milestone("a volume grows") {
+      $0.new.map(CoreV1.PersistentVolume.init)?.spec.capacity["storage"]?.description == "2Gi"
+    },
   ]
   private(set) var actions: [UserAction] = []
   /// Whether the data of the deleted claim must stay on its node.
@@ -42,12 +46,16 @@ struct StorageScenario: WorkloadScenario {
     actions += ["x", "y"].map(Self.createVolume)
     actions.shuffle(using: &random)
     var changes: [UserAction] = [
-      .edit(kept) { $0["resources"] = ["requests": ["storage": "2Gi"]] },
+      .edit(kept, as: CoreV1.PersistentVolumeClaim.self) {
+        $0.spec.resources.requests["storage"] = Quantity("2Gi")
+      },
       .delete(brief), .delete(Self.set("brief")), .deleteAnyPod(), .deleteAnyPod(),
     ]
     changes.shuffle(using: &random)
     let binding = UserAction.wait(until: "the claims are bound") { view in
-      [kept, brief].allSatisfy { view[$0]?.json["status"]?["phase"] == "Bound" }
+      [kept, brief].allSatisfy {
+        view[$0].map(CoreV1.PersistentVolumeClaim.init)?.status.phase == "Bound"
+      }
     }
     actions += [.deleteAnyPod(), binding] + changes
   }
@@ -63,7 +71,7 @@ struct StorageScenario: WorkloadScenario {
     }
     let bound = ["Bound 1Gi", "Bound 1Gi", "Bound 1Gi", "Bound 2Gi"]
     let local = view.objects(.persistentVolume).compactMap { volume in
-      let bytes = Quantity(json: volume.json["spec"]?["capacity"]?["storage"])?.value ?? 0
+      let bytes = CoreV1.PersistentVolume(volume).spec.capacity["storage"]?.value ?? 0
       return volume.meta.annotations["keelson.dev/node"].map {
         "\($0) \(volume.meta.name) \(bytes)"
       }
@@ -97,12 +105,11 @@ struct StorageScenario: WorkloadScenario {
     ObjectKey(.replicaSet, namespace: "default", name: name)
   }
 
-  private static func claimSpec(class name: JSONValue?) -> JSONValue {
-    var spec = JSONObject()
-    spec["accessModes"] = ["ReadWriteOnce"]
-    spec["resources"] = ["requests": ["storage": "1Gi"]]
-    spec["storageClassName"] = name
-    return ["spec": .object(spec)]
+  private static func claimSpec(class name: String?) -> JSONValue {
+    var spec = CoreV1.PersistentVolumeClaimSpec { $0.accessModes = ["ReadWriteOnce"] }
+    spec.resources.requests["storage"] = Quantity("1Gi")
+    spec.storageClassName = name
+    return ["spec": spec.value]
   }
 
   /// The volume has its own class, so that no claim binds it before the default class exists.
@@ -117,18 +124,14 @@ struct StorageScenario: WorkloadScenario {
   private static func createReplicaSet(_ replicas: Int64, _ app: String, _ source: JSONValue)
     -> UserAction
   {
-    var volume = source.object ?? JSONObject()
-    volume["name"] = "data"
-    var pod = template(app: app).object ?? JSONObject()
-    pod.edit("spec") { spec in
-      var container = spec["containers"]?.array?.first?.object ?? JSONObject()
-      container["volumeMounts"] = [["name": "data", "mountPath": "/data"]]
-      spec["containers"] = [.object(container)]
-      spec["volumes"] = [.object(volume)]
-    }
+    var volume = CoreV1.Volume(value: source)
+    volume.name = "data"
+    var pod = template(app: app)
+    pod.spec.containers[0].volumeMounts = [.init { ($0.name, $0.mountPath) = ("data", "/data") }]
+    pod.spec.volumes = [volume]
     let spec: JSONValue = [
       "replicas": .number(replicas), "selector": ["matchLabels": ["app": .string(app)]],
-      "template": .object(pod),
+      "template": pod.value,
     ]
     return .create(set(app), ["spec": spec])
   }
