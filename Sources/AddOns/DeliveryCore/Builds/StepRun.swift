@@ -1,5 +1,7 @@
+import Base
 public import JSON
 import KubeClientCore
+import Objects
 
 /// The progress or result of a step.
 public enum StepOutcome: Hashable, Sendable {
@@ -11,76 +13,75 @@ public enum StepOutcome: Hashable, Sendable {
 
 /// The observed state of a `StepJob`.
 public struct StepRun: Sendable {
-  private let job: JSONValue
-  /// The Job's newest pod, or null. A Job has several pods only after a drain.
-  private let pod: JSONValue
+  private let job: BatchV1.Job
+  /// The Job's newest pod, or an empty one. A Job has several pods only after a drain.
+  private let pod: CoreV1.Pod
 
   /// `pods` may include those of other Jobs.
   public init(job: JSONValue, pods: [JSONValue]) {
-    func creationTime(_ pod: JSONValue) -> String {
-      pod.at("metadata", "creationTimestamp").string ?? ""
+    func creationTime(_ pod: CoreV1.Pod) -> Int64 {
+      pod.metadata.creationTimestamp?.milliseconds ?? .min
     }
-    let uid = job.at("metadata", "uid")
-    let own = pods.filter { $0.at("metadata", "ownerReferences")[0]?["uid"] == uid }
-    self.job = job
-    pod = own.max { creationTime($0) < creationTime($1) } ?? .null
+    self.job = BatchV1.Job(value: job)
+    let uid = self.job.metadata.uid
+    let own = pods.map(CoreV1.Pod.init(value:)).filter {
+      $0.metadata.ownerReferences.first?.uid == uid
+    }
+    pod = own.max { creationTime($0) < creationTime($1) } ?? .empty
   }
 
-  public var podName: String? { pod.at("metadata", "name").string }
+  public var podName: String? { pod.metadata.name.nonEmpty }
 
   /// The containers that have a log, in start order, excluding sidecars.
-  public var startedContainers: [String] {
-    statuses.filter { $0.at("state", "waiting").isNull }.compactMap { $0["name"]?.string }
-  }
+  public var startedContainers: [String] { statuses.filter { $0.state.waiting == nil }.map(\.name) }
 
   /// Returns the result of a container that has succeeded.
   public func result(of container: String) -> String? {
-    let end = statuses.first { $0["name"]?.string == container }?.at("state", "terminated")
-    return end?["exitCode"] == 0 ? end?["message"]?.string : nil
+    let end = statuses.first { $0.name == container }?.state.terminated
+    return end?.exitCode == 0 ? end?.message.nonEmpty : nil
   }
 
   public var outcome: StepOutcome {
-    let phase = pod.at("status", "phase")
+    let phase = pod.status.phase
     if phase == "Succeeded" { return .succeeded }
-    if phase == "Failed", pod.condition("DisruptionTarget")["status"] != "True" { return failure }
-    guard pod.isNull else { return .running(waitingFor: waitingReason) }
-    if job.condition("Failed")["reason"] == "DeadlineExceeded" {
+    if phase == "Failed", !pod.status.conditions.isTrue("DisruptionTarget") { return failure }
+    guard pod.isEmpty else { return .running(waitingFor: waitingReason) }
+    let conditions = job.status.conditions
+    if conditions["Failed"]?.reason == "DeadlineExceeded" {
       return .failed(reason: "the Job's pod did not start before the timeout")
     }
-    let isFinished = !job.condition("Failed").isNull || !job.condition("Complete").isNull
+    let isFinished = conditions["Failed"] != nil || conditions["Complete"] != nil
     return isFinished ? .failed(reason: "the Job's pod was deleted") : .running(waitingFor: nil)
   }
 
-  private var allStatuses: [JSONValue] {
-    ["initContainerStatuses", "containerStatuses"].flatMap { pod.at("status", $0).elements }
+  private var allStatuses: [CoreV1.ContainerStatus] {
+    pod.status.initContainerStatuses + pod.status.containerStatuses
   }
 
-  private var statuses: [JSONValue] {
-    let sidecars = pod.at("spec", "initContainers").elements.filter {
-      $0["restartPolicy"] == "Always"
-    }
-    return allStatuses.filter { status in !sidecars.contains { $0["name"] == status["name"] } }
+  private var statuses: [CoreV1.ContainerStatus] {
+    let sidecars = pod.spec.sidecars.map(\.name)
+    return allStatuses.filter { !sidecars.contains($0.name) }
   }
 
   private var waitingReason: String? {
-    let waits = allStatuses.map { $0.at("state", "waiting") } + [pod.condition("PodScheduled")]
-    return waits.compactMap { $0["message"]?.string }.first
+    allStatuses.compactMap(\.state.waiting?.message.nonEmpty).first
+      ?? pod.status.conditions["PodScheduled"]?.message.nonEmpty
   }
 
   private var failure: StepOutcome {
-    let failedStatus = statuses.first { $0.at("state", "terminated", "exitCode").int64 ?? 0 != 0 }
-    let (name, end) = (failedStatus?["name"]?.string ?? "", failedStatus?.at("state", "terminated"))
+    let failedStatus = statuses.first { $0.state.terminated?.exitCode ?? 0 != 0 }
+    let (name, end) = (failedStatus?.name ?? "", failedStatus?.state.terminated)
     let reason =
-      if pod.at("status", "reason") == "DeadlineExceeded" {
-        "timed out after \(pod.at("spec", "activeDeadlineSeconds").text()) s"
-      } else if end?["reason"] == "OOMKilled" {
+      if pod.status.reason == "DeadlineExceeded" {
+        "timed out after \(JSONValue.integer(pod.spec.activeDeadlineSeconds).text()) s"
+      } else if end?.reason == "OOMKilled" {
         "container \(name) ran out of memory"
-      } else if let code = end?["exitCode"]?.int64 {
-        "container \(name) exited with code \(code)"
+      } else if let end {
+        "container \(name) exited with code \(end.exitCode)"
       } else {
-        pod.at("status", "message").string ?? "the Job's pod failed"
+        pod.status.message.nonEmpty ?? "the Job's pod failed"
       }
-    let lines = end?["message"]?.string?.split(whereSeparator: \.isNewline).suffix(20)
+    let lines = end?.message.nonEmpty?.split(whereSeparator: \.isNewline).suffix(20)
     return .failed(reason: reason, lastLines: lines?.joined(separator: "\n"))
   }
 }

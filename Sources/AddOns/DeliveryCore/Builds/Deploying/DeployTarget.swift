@@ -1,5 +1,7 @@
+import Base
 public import JSON
 import KubeClientCore
+import Objects
 
 /// A Deployment or a Rollout to which an image is deployed.
 public struct DeployTarget: Sendable {
@@ -19,21 +21,20 @@ public struct DeployTarget: Sendable {
   /// created, or nil if that is this object.
   public var primaryKind: String? {
     if containers.isEmpty { return "Deployment" }
-    let owners = object.at("metadata", "ownerReferences").elements
-    return owners.contains { $0["kind"] == "Rollout" } ? "Rollout" : nil
+    return workload.metadata.ownerReferences.contains { $0.kind == "Rollout" } ? "Rollout" : nil
   }
 
-  public var containerNames: [String] { containers.compactMap { $0["name"]?.string } }
+  public var containerNames: [String] { containers.map(\.name) }
 
   public func image(of container: String) -> String? {
-    containers.first { $0["name"]?.string == container }?["image"]?.string
+    containers.first { $0.name == container }?.image.nonEmpty
   }
 
   /// Returns a merge patch that applies only if the workload has not changed since it was read.
   /// `kubectl rollout history` shows the cause.
   public func patch(setting image: String, of container: String, cause: String) -> JSONValue {
     let changed = containers.map {
-      $0["name"]?.string == container ? $0.merging(["image": .string(image)]) : $0
+      $0.name == container ? $0.value.merging(["image": .string(image)]) : $0.value
     }
     return [
       "metadata": [
@@ -71,18 +72,18 @@ public struct DeployTarget: Sendable {
 
   /// The outcome according to the rule of `kubectl rollout status`.
   private var deploymentOutcome: StepOutcome {
-    let desired = object.at("spec", "replicas").int64
-    let counts = ["replicas", "updatedReplicas", "availableReplicas"]
-    if counts.allSatisfy({ object.at("status", $0).int64 ?? 0 == desired }) { return .succeeded }
-    let progress = object.condition("Progressing")
-    let message = progress["message"]?.string
-    guard progress["reason"] == "ProgressDeadlineExceeded" else {
+    let deployment = AppsV1.Deployment(value: object)
+    let status = deployment.status
+    let counts = [status.replicas, status.updatedReplicas, status.availableReplicas]
+    if counts.allSatisfy({ $0 == deployment.spec.replicas }) { return .succeeded }
+    let progress = status.conditions["Progressing"]
+    let message = progress?.message.nonEmpty
+    guard progress?.reason == "ProgressDeadlineExceeded" else {
       return .running(waitingFor: message)
     }
     return .failed(reason: message ?? "the Deployment is not progressing")
   }
 
-  private var containers: [JSONValue] {
-    object.at("spec", "template", "spec", "containers").elements
-  }
+  private var workload: AnyKind.Workload { AnyKind.Workload(value: object) }
+  private var containers: [CoreV1.Container] { workload.spec.template.spec.containers }
 }

@@ -1,5 +1,6 @@
 import Base
-import JSON
+import KubeClientCore
+import Objects
 
 /// A container port, and the host port on which it is published.
 public struct ComposePort: Hashable, Sendable {
@@ -31,11 +32,11 @@ public struct ComposePort: Hashable, Sendable {
   }
 
   /// Reads an entry of a container's `ports`.
-  init(ofContainer port: JSONValue) {
-    target = Int(port["containerPort"]?.int64 ?? 0)
-    published = port["hostPort"]?.int64.map { Int($0) }
-    hostAddress = port["hostIP"] == "0.0.0.0" ? nil : port["hostIP"]?.string
-    transport = port["protocol"]?.string ?? "TCP"
+  init(ofContainer port: CoreV1.ContainerPort) {
+    target = Int(port.containerPort)
+    published = port.hostPort == 0 ? nil : Int(port.hostPort)
+    hostAddress = port.hostIP == "0.0.0.0" ? nil : port.hostIP.nonEmpty
+    transport = port.protocol.nonEmpty ?? "TCP"
     mode = nil
   }
 

@@ -25,7 +25,7 @@ public struct Service: Sendable {
   let settings: ServicePodSettings
   let namespaces: SharedNamespaces
   var addresses: StaticAddresses?
-  public var runtimeClass: String? { settings.pod["runtimeClassName"]?.string }
+  public var runtimeClass: String? { settings.pod.runtimeClassName }
   /// The image's settings, or nil if they are not known or not applied.
   var imageReport: ImageReport?
   /// Whether the service keeps the Deployment that an earlier release chose for it.

@@ -5,8 +5,8 @@ import Objects
 
 /// The keys of a service that map directly to fields of its pod, and involve no other object.
 struct ServicePodSettings {
-  private(set) var pod = JSONObject()
-  private(set) var container = JSONObject()
+  private(set) var pod = CoreV1.PodSpec.empty
+  private(set) var container = CoreV1.Container.empty
   private(set) var annotations: [String: String] = [:]
   /// The extra hosts. An address may be `host-gateway`, which is resolved only when the node is
   /// known.
@@ -22,20 +22,18 @@ struct ServicePodSettings {
   }
 
   private mutating func readProcess(_ service: ComposeField) throws(ComposeFinding) {
-    container["workingDir"] = .text(try service["working_dir"]?.text())
+    container.json["workingDir"] = .text(try service["working_dir"]?.text())
     if let runtime = try service["runtime"]?.text(), !["", "runc"].contains(runtime) {
-      pod["runtimeClassName"] = .string(runtime)
+      pod.runtimeClassName = runtime
     }
-    container["tty"] = .flag(try service["tty"]?.boolean())
-    container["stdin"] = .flag(try service["stdin_open"]?.boolean())
+    container.tty = try service["tty"]?.boolean() ?? false
+    container.stdin = try service["stdin_open"]?.boolean() ?? false
     let policy = try service["pull_policy"]?.text() ?? ""
-    container["imagePullPolicy"] = .text(
-      ["always": "Always", "never": "Never"][policy, default: "IfNotPresent"])
-    pod["terminationGracePeriodSeconds"] = .integer(
-      try service["stop_grace_period"]?.seconds() ?? 10)
+    container.imagePullPolicy = ["always": "Always", "never": "Never"][policy] ?? "IfNotPresent"
+    pod.terminationGracePeriodSeconds = Int64(try service["stop_grace_period"]?.seconds() ?? 10)
     if let signal = try service["stop_signal"]?.text().uppercased() {
-      container["lifecycle"] = ["stopSignal": .string("SIG" + signal.trimmingPrefix("SIG"))]
-      pod["os"] = ["name": "linux"]
+      container.lifecycle = .init { $0.stopSignal = "SIG" + signal.trimmingPrefix("SIG") }
+      pod.os = .init { $0.name = "linux" }
     }
   }
 
@@ -55,29 +53,25 @@ struct ServicePodSettings {
       cores: reservations?["cpus"], memory: reservations?["memory"] ?? service["mem_reservation"])
     // Kubernetes would request the full limit by default, but Docker reserves nothing.
     for limit in limits.members { requests[limit.name] = requests[limit.name] ?? "0" }
-    container["resources"] = .omittingEmpty([
-      "limits": .object(limits), "requests": .object(requests),
-    ])
+    container.resources = .init { ($0.limits, $0.requests) = (.init(limits), .init(requests)) }
   }
 
   private mutating func readNamespaces(_ service: ComposeField, ofHost: Set<SharedNamespaces.Kind>)
     throws(ComposeFinding)
   {
-    if ofHost.contains(.network) { pod["hostNetwork"] = true }
-    if ofHost.contains(.pid) { pod["hostPID"] = true }
-    if ofHost.contains(.ipc) { pod["hostIPC"] = true }
+    pod.hostNetwork = ofHost.contains(.network)
+    pod.hostPID = ofHost.contains(.pid)
+    pod.hostIPC = ofHost.contains(.ipc)
     // The sandbox's first process then reaps orphans, and the command is no longer process 1.
-    if try service["init"]?.boolean() == true, pod["hostPID"] != true {
-      pod["shareProcessNamespace"] = true
-    }
+    if try service["init"]?.boolean() == true, !pod.hostPID { pod.shareProcessNamespace = true }
   }
 
   private mutating func readNames(_ service: ComposeField) throws(ComposeFinding) {
-    if pod["hostNetwork"] == true {
-      pod["dnsPolicy"] = "ClusterFirstWithHostNet"
+    if pod.hostNetwork {
+      pod.dnsPolicy = "ClusterFirstWithHostNet"
     } else if let field = service["hostname"], field.json != "" {
       let name = ObjectName.label(try field.text().cut(at: ".").head)
-      pod["hostname"] = .string(name)
+      pod.json["hostname"] = .string(name)
       if try name != field.text() {
         findings.append(field.warning("the pod's hostname must be a DNS label; using \(name)"))
       }
@@ -88,7 +82,7 @@ struct ServicePodSettings {
           "has no effect: the cluster DNS server forwards queries to the host's DNS servers"))
     }
     let options = try service["dns_opt"]?.texts().map { $0.cut(at: ":") } ?? []
-    pod["dnsConfig"] = .omittingEmpty([
+    pod.json["dnsConfig"] = .omittingEmpty([
       "searches": .texts(try service["dns_search"]?.texts() ?? []),
       "options": .array(
         options.map { .omittingEmpty(["name": .string($0.head), "value": .text($0.tail)]) }),
@@ -99,37 +93,36 @@ struct ServicePodSettings {
   }
 
   private mutating func readSecurity(_ service: ComposeField) throws(ComposeFinding) {
-    func capabilities(_ key: String) throws(ComposeFinding) -> JSONValue {
-      .texts(try service[key]?.texts().map { String($0.uppercased().trimmingPrefix("CAP_")) } ?? [])
+    func capabilities(_ key: String) throws(ComposeFinding) -> [String] {
+      try service[key]?.texts().map { String($0.uppercased().trimmingPrefix("CAP_")) } ?? []
     }
-    var context = try user(service["user"]?.text() ?? "")
-    context["privileged"] = .flag(try service["privileged"]?.boolean())
-    if let rules = service["device_cgroup_rules"], rules.json != [], context["privileged"] != true {
+    var context = CoreV1.SecurityContext(try user(service["user"]?.text() ?? ""))
+    if try service["privileged"]?.boolean() == true { context.privileged = true }
+    if let rules = service["device_cgroup_rules"], rules.json != [], context.privileged != true {
       findings.append(rules.unsupported("list the device files under `devices`"))
     }
-    context["readOnlyRootFilesystem"] = .flag(try service["read_only"]?.boolean())
-    context["capabilities"] = .omittingEmpty([
-      "add": try capabilities("cap_add"), "drop": try capabilities("cap_drop"),
-    ])
+    if try service["read_only"]?.boolean() == true { context.readOnlyRootFilesystem = true }
+    let (added, dropped) = (try capabilities("cap_add"), try capabilities("cap_drop"))
+    context.capabilities = .init { ($0.add, $0.drop) = (added, dropped) }
     // Docker filters system calls by default.
-    context["seccompProfile"] = ["type": "RuntimeDefault"]
+    context.seccompProfile = .init { $0.type = "RuntimeDefault" }
     for option in try service["security_opt"]?.list() ?? [] {
       switch try option.text().replacing(bytes: "=", with: ":").cut(at: ":") {
       case ("no-new-privileges", let value):
-        context["allowPrivilegeEscalation"] = .bool(value == "false")
-      case ("seccomp", "unconfined"): context["seccompProfile"] = ["type": "Unconfined"]
-      case ("apparmor", "unconfined"): context["appArmorProfile"] = ["type": "Unconfined"]
+        context.allowPrivilegeEscalation = value == "false"
+      case ("seccomp", "unconfined"): context.seccompProfile?.type = "Unconfined"
+      case ("apparmor", "unconfined"): context.appArmorProfile = .init { $0.type = "Unconfined" }
       case ("label", "disable"): break
       case ("apparmor", let profile?):
-        context["appArmorProfile"] = ["type": "Localhost", "localhostProfile": .string(profile)]
+        context.appArmorProfile = .init { ($0.type, $0.localhostProfile) = ("Localhost", profile) }
       default: findings.append(option.unsupported(try option.text()))
       }
     }
-    container["securityContext"] = .omittingEmpty(.object(context))
+    container.securityContext = .init(value: .omittingEmpty(context.value))
     let groups = try service["group_add"]?.texts() ?? []
     let names = groups.filter { Int($0) == nil }.joined(separator: ",")
     if !names.isEmpty { annotations[ContainerControl.groupsAnnotation] = names }
-    pod["securityContext"] = .omittingEmpty([
+    pod.json["securityContext"] = .omittingEmpty([
       "supplementalGroups": .array(groups.compactMap { Int($0) }.map { .integer($0) }),
       "sysctls": .namedValues(try service["sysctls"]?.dictionary() ?? [:]),
     ])

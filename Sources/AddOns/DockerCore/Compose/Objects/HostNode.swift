@@ -1,5 +1,6 @@
 import Base
 public import JSON
+import Objects
 
 /// The node that acts as Docker's single host.
 public struct HostNode: Hashable, Sendable {
@@ -9,11 +10,11 @@ public struct HostNode: Hashable, Sendable {
   public let supportsContainerOptions: Bool
 
   public init(_ node: JSONValue) {
-    name = node["metadata"]?["name"]?.string ?? ""
-    let version = node["status"]?["nodeInfo"]?["kubeletVersion"]?.string?.cut(at: "-").tail ?? ""
+    let node = CoreV1.Node(value: node)
+    name = node.metadata.name
+    let version = node.status.nodeInfo.kubeletVersion.cut(at: "-").tail ?? ""
     let numbers = version.split(byte: ".").compactMap { Int($0) }
     supportsContainerOptions = !numbers.lexicographicallyPrecedes([0, 1, 13])
-    let addresses = node["status"]?["addresses"]?.array ?? []
-    address = addresses.first { $0["type"] == "InternalIP" }?["address"]?.string
+    address = node.status.addresses.first { $0.type == "InternalIP" }?.address
   }
 }

@@ -31,7 +31,7 @@ extension Translation {
       "metadata": .omittingEmpty([
         "labels": .dictionary(labels), "annotations": .dictionary(annotations),
       ]),
-      "spec": .omittingEmpty(spec, and: service.settings.pod),
+      "spec": .omittingEmpty(spec, and: service.settings.pod.json),
     ]
   }
 
@@ -54,7 +54,7 @@ extension Translation {
       "ports": containerPorts(of: service), "volumeMounts": .array(mounts),
       "readinessProbe": service.healthCheck.map(probe) ?? .null,
     ]
-    return .omittingEmpty(fields, and: service.settings.container)
+    return .omittingEmpty(fields, and: service.settings.container.json)
   }
 
   /// Returns the label that numbers the service's pods, if they are numbered.

@@ -1,6 +1,7 @@
 public import Base
 public import JSON
 import KubeClientCore
+import Objects
 
 extension Container {
   /// A port of the container that is reachable on the host.
@@ -15,23 +16,20 @@ extension Container {
 
   /// Returns the published ports. The project's Services have the node ports.
   public func ports(_ services: [JSONValue]) -> [PublishedPort] {
-    func port(_ json: JSONValue, at address: String, outer: String, inner: String) -> PublishedPort?
-    {
-      guard !isFinished, let published = json[outer]?.int64, let target = json[inner]?.int64 else {
-        return nil
+    guard !isFinished else { return [] }
+    let fixed = spec.ports.filter { $0.hostPort != 0 }.map {
+      PublishedPort(
+        address: $0.hostIP.nonEmpty ?? "0.0.0.0", published: $0.hostPort, target: $0.containerPort,
+        transport: $0.protocol.nonEmpty?.lowercased() ?? "tcp")
+    }
+    let own = services.filter { $0.label(ComposeMetadata.service) == service }
+    let chosen = own.flatMap { CoreV1.Service(value: $0).spec.ports }.filter { $0.nodePort != 0 }
+    return fixed
+      + chosen.map {
+        PublishedPort(
+          address: hostAddress, published: $0.nodePort, target: $0.port,
+          transport: $0.protocol.nonEmpty?.lowercased() ?? "tcp")
       }
-      return PublishedPort(
-        address: address, published: published, target: target,
-        transport: json["protocol"]?.string?.lowercased() ?? "tcp")
-    }
-    let fixed = spec.at("ports").elements.compactMap {
-      port($0, at: $0["hostIP"]?.string ?? "0.0.0.0", outer: "hostPort", inner: "containerPort")
-    }
-    let chosen = services.filter { $0.label(ComposeMetadata.service) == service }.flatMap {
-      $0.at("spec", "ports").elements
-    }
-    .compactMap { port($0, at: hostAddress, outer: "nodePort", inner: "port") }
-    return fixed + chosen
   }
 
   /// The state in Docker's terms.
@@ -44,13 +42,13 @@ extension Container {
   }
 
   private func health(in workload: ServiceWorkload, at now: WallTime) -> String {
-    guard isRunning, spec["readinessProbe"] != nil else { return "" }
+    guard isRunning, spec.readinessProbe != nil else { return "" }
     if state == .running(isReady: true) { return "healthy" }
     let age = Duration.milliseconds(now.milliseconds - (startTime ?? now).milliseconds)
     return age < Goal(.healthy, of: workload).failureLimit?.time ?? .zero ? "starting" : "unhealthy"
   }
 
-  private var image: String { spec["image"]?.string?.cut(at: "@").head ?? "" }
+  private var image: String { spec.image.cut(at: "@").head }
 
   public static let listColumns: Listing.Columns = [
     "Name": "NAME", "Service": "SERVICE", "Image": "IMAGE", "Status": "STATUS",

@@ -20,7 +20,7 @@ public struct Container: Hashable, Sendable {
   let isBackingOff: Bool
   let deletionCost: Int?
   let imageID: String
-  let spec: JSONValue
+  private let specJSON: JSONObject
   let hostAddress: String
   let startTime: WallTime?
 
@@ -38,46 +38,46 @@ public struct Container: Hashable, Sendable {
   ]
 
   public init(pod object: JSONValue) {
-    let status = object["status"] ?? [:]
-    pod = object["metadata"]?["name"]?.string ?? ""
+    let view = CoreV1.Pod(value: object)
+    let status = view.status
+    let own = status.containerStatuses.first ?? .empty
+    (pod, node) = (view.metadata.name, view.spec.nodeName)
     service = object.label(ComposeMetadata.service) ?? ""
-    node = object["spec"]?["nodeName"]?.string ?? ""
     version = object.label(ComposeMetadata.version)
-    isTerminating = object["metadata"]?["deletionTimestamp"]?.string != nil
-    isFinished = ["Succeeded", "Failed"].contains(status["phase"]?.string)
-    restarts = Int(status["containerStatuses"]?[0]?["restartCount"]?.int64 ?? 0)
-    state = Self.state(status)
+    isTerminating = object.isBeingDeleted
+    isFinished = ["Succeeded", "Failed"].contains(status.phase)
+    restarts = Int(own.restartCount)
+    state = Self.state(of: own, in: status)
     isSuspended = object.annotation(ContainerControl.stopAnnotation) != nil
     deletionCost = object.annotation(ComposeMetadata.deletionCost).flatMap { Int($0) }
-    let own = status["containerStatuses"]?[0] ?? [:]
-    (isBackingOff, imageID) = (
-      own.at("state", "waiting", "reason") == "CrashLoopBackOff", own["imageID"]?.string ?? ""
-    )
-    spec = object["spec"]?["containers"]?[0] ?? [:]
-    startTime = own.at("state", "running", "startedAt").string.flatMap(WallTime.init(rfc3339:))
-    hostAddress = status["hostIP"]?.string ?? ""
+    isBackingOff = own.state.waiting?.reason == "CrashLoopBackOff"
+    (imageID, startTime, hostAddress) = (own.imageID, own.state.running?.startedAt, status.hostIP)
+    specJSON = view.spec.containers.first?.json ?? JSONObject()
   }
 
-  private static func state(_ status: JSONValue) -> State {
-    let container = status["containerStatuses"]?[0]
-    let (now, before) = (container?["state"], container?["lastState"])
-    if now?["running"]?.object != nil { return .running(isReady: container?["ready"] == true) }
-    if let end = now?["terminated"] ?? before?["terminated"] {
-      if end["reason"] == "StartError" { return .stuck(reason: explanation(end)) }
-      return .exited(code: Int(end["exitCode"]?.int64 ?? 0))
+  var spec: CoreV1.Container { CoreV1.Container(specJSON) }
+
+  private static func state(of container: CoreV1.ContainerStatus, in pod: CoreV1.PodStatus) -> State
+  {
+    if container.state.running != nil { return .running(isReady: container.ready) }
+    if let end = container.state.terminated ?? container.lastState.terminated {
+      if end.reason == "StartError" { return .stuck(reason: explanation(end.message, end.reason)) }
+      return .exited(code: Int(end.exitCode))
     }
-    if status["phase"] == "Failed" { return .stuck(reason: explanation(status)) }
-    let unscheduled = status["conditions"]?.array?.first { $0["reason"] == "Unschedulable" }
-    let cause = now?["waiting"] ?? unscheduled ?? [:]
-    let reason = explanation(cause)
+    if pod.phase == "Failed" { return .stuck(reason: explanation(pod.message, pod.reason)) }
+    let unscheduled = pod.conditions.first { $0.reason == "Unschedulable" } ?? .empty
+    let (message, cause) =
+      container.state.waiting.map { ($0.message, $0.reason) } ?? (
+        unscheduled.message, unscheduled.reason
+      )
+    let reason = explanation(message, cause)
     let isPermanent =
-      permanentReasons.contains(cause["reason"]?.string ?? "")
-      || reason.contains(bytes: "the private subnet")
+      permanentReasons.contains(cause) || reason.contains(bytes: "the private subnet")
     return isPermanent ? .stuck(reason: reason) : .waiting(reason: reason)
   }
 
-  private static func explanation(_ cause: JSONValue) -> String {
-    cause["message"]?.string ?? cause["reason"]?.string ?? "Pending"
+  private static func explanation(_ message: String, _ reason: String) -> String {
+    message.nonEmpty ?? reason.nonEmpty ?? "Pending"
   }
 
   public var isStuck: Bool {
@@ -90,7 +90,7 @@ public struct Container: Hashable, Sendable {
 
   /// Whether commands can choose their user.
   public var allowsAnyUser: Bool {
-    spec.at("env").elements.contains { $0["name"]?.string == ContainerControl.anyUserVariable }
+    spec.env.contains { $0.name == ContainerControl.anyUserVariable }
   }
 
   public var exitCode: Int? {
@@ -108,7 +108,7 @@ public struct Container: Hashable, Sendable {
     switch state {
     case .waiting(let reason), .stuck(let reason): "waiting: \(reason)"
     case .running where isTerminating: "stopping"
-    case .running where spec["readinessProbe"]?.object == nil: "running"
+    case .running where spec.readinessProbe == nil: "running"
     case .running(let isReady): isReady ? "running (healthy)" : "running (not healthy)"
     case .exited(let code): "exited (\(code))"
     }

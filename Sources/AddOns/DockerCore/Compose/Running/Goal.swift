@@ -1,5 +1,6 @@
 public import JSON
 import KubeClientCore
+import Objects
 
 /// A state of a service that a command waits for.
 public struct Goal: Sendable {
@@ -35,9 +36,9 @@ public struct Goal: Sendable {
     )
   }
 
-  private var hasCheck: Bool {
-    workload.at("spec", "template", "spec", "containers")[0]?["readinessProbe"] != nil
-  }
+  private var spec: AnyKind.WorkloadSpec { AnyKind.Workload(value: workload).spec }
+  private var probe: CoreV1.Probe? { spec.template.spec.containers.first?.readinessProbe }
+  private var hasCheck: Bool { probe != nil }
 
   /// The time for which the health check may fail.
   public var healthTimeout: Duration? {
@@ -50,12 +51,11 @@ public struct Goal: Sendable {
   /// The number of failed checks that make a container unhealthy, and the minimum time that they
   /// take.
   public var failureLimit: (count: Int64, time: Duration)? {
-    let probe = workload.at("spec", "template", "spec", "containers")[0]?["readinessProbe"]
-    func setting(_ name: String) -> Int64 { max(1, probe?[name]?.int64 ?? 1) }
+    guard let probe else { return nil }
     return healthTimeout.map {
-      let seconds = max(
-        1, $0.components.seconds - setting("failureThreshold") * setting("timeoutSeconds"))
-      return (seconds / setting("periodSeconds") + 1, .seconds(seconds))
+      let checkSeconds = max(1, probe.failureThreshold) * max(1, probe.timeoutSeconds)
+      let seconds = max(1, $0.components.seconds - checkSeconds)
+      return (seconds / max(1, probe.periodSeconds) + 1, .seconds(seconds))
     }
   }
 
@@ -101,12 +101,12 @@ public struct Goal: Sendable {
     // A Deployment retains the pods that a node shutdown has terminated.
     case .started:
       container.hasRun && !container.isSuspended
-        && !(container.isFinished && workload["spec"]?["replicas"] != nil)
+        && !(container.isFinished && spec.replicas != nil)
     case .completed: container.exitCode == 0
     case .healthy:
       container.state == .running(isReady: true)
         || container.isFinished && container.exitCode == 0 && !hasCheck
-          && workload["spec"]?["replicas"] == nil
+          && spec.replicas == nil
     }
   }
 }

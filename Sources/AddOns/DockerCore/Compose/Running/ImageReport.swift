@@ -1,6 +1,7 @@
 import Base
 public import JSON
 import KubeClientCore
+import Objects
 
 /// The settings of an image that a node reports for an inspection pod.
 public struct ImageReport: Sendable {
@@ -14,18 +15,16 @@ public struct ImageReport: Sendable {
 
   /// Reads an inspection pod's status. Returns nil if its node has reported nothing.
   public init?(pod: JSONValue) {
-    let status = pod.at("status", "containerStatuses")[0] ?? [:]
-    let entries = Dictionary(grouping: status.at("volumeMounts").elements) { $0["name"] == "image" }
-      .mapValues { $0.compactMap { $0["mountPath"]?.string } }
+    let status = CoreV1.Pod(value: pod).status.containerStatuses.first ?? .empty
+    let entries = Dictionary(grouping: status.volumeMounts) { $0.name == "image" }
+      .mapValues { $0.map(\.mountPath) }
     // A host process has no image.
-    let isProcess = status["imageID"] == "" && !status.at("state", "terminated").isNull
+    let isProcess = status.json["imageID"] == "" && status.state.terminated != nil
     guard let paths = isProcess ? [] : entries[true] else { return nil }
     volumes = Set(paths.map { ComposePath.resolve($0, in: "/") }).sorted().filter { path in
       path.split(byte: "/").first.map { !["dev", "proc", "sys"].contains($0) } ?? false
     }
-    (healthCheck, id) = (
-      JSONValue(annotation: entries[false]?.first), status["imageID"]?.string ?? ""
-    )
+    (healthCheck, id) = (JSONValue(annotation: entries[false]?.first), status.imageID)
   }
 
   /// Reads the report that was recorded in a workload.

@@ -25,7 +25,8 @@ public struct ImageVolumes: Sendable {
     where !recreates && [nil, .onFailure(retries: nil)].contains(service.restart) {
       let existing = workload(of: service)
       let isGuessed =
-        existing["spec"]?["replicas"] != nil && existing.annotation(ComposeMetadata.restarts) == nil
+        AnyKind.Workload(value: existing).spec.replicas != nil
+        && existing.annotation(ComposeMetadata.restarts) == nil
         && runningPod(of: service) != nil
       self.translation.project.services[index].keepsDeployment = isGuessed
     }

@@ -30,7 +30,7 @@ public struct ProjectInventory: Sendable {
 
   public mutating func add(_ list: [JSONValue], of collection: ObjectAddress) {
     for object in list {
-      let name = object["metadata"]?["name"]?.string ?? ""
+      let name = object.name
       objects[
         ObjectAddress(collection.apiVersion, collection.kind, namespace: project, name: name)] =
         object
@@ -165,7 +165,7 @@ public struct ProjectInventory: Sendable {
   func owned(where predicate: (ObjectAddress, JSONValue) -> Bool) -> [ObjectAddress] {
     let chosen = objects.filter { address, found in
       found.label(ComposeMetadata.project) == project
-        && found["metadata"]?["ownerReferences"]?.array == nil
+        && AnyKind.Object(value: found).metadata.ownerReferences.isEmpty
         && predicate(address, found)
     }
     return Self.kinds.flatMap { _, kind in

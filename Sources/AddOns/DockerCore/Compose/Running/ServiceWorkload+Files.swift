@@ -12,12 +12,12 @@ extension ServiceWorkload {
   /// Whether the containers keep their files when they restart.
   public var keepsFiles: Bool {
     filesName != nil
-      && containers.allSatisfy { $0.spec.at("resources", "limits", "ephemeral-storage").isNull }
+      && containers.allSatisfy { $0.spec.resources.limits["ephemeral-storage"] == nil }
   }
 
   /// Returns the name of the files, or nil if Docker would recreate the containers.
   public func filesName(keptFor service: Service, in translation: Translation) -> String? {
-    let image = object.at("spec", "template", "spec", "containers")[0]?["image"]?.string
+    let image = AnyKind.Workload(value: object).spec.template.spec.containers.first?.image
     guard image == translation.image(of: service),
       object.annotation(ComposeMetadata.outdated) == nil,
       object.annotation(ComposeMetadata.configuration) == service.configurationDigest

@@ -29,7 +29,7 @@ public struct ServiceWorkload: Sendable {
 
   /// A Job's conditions follow its pods with a delay, and outlast them.
   private var hasJobEnded: Bool {
-    ["Complete", "Failed"].contains { object.condition($0)["status"] == "True" }
+    ["Complete", "Failed"].contains { BatchV1.Job(value: object).status.conditions.isTrue($0) }
       || Goal(.completed, of: self).progress(containers).isFinal
   }
 
@@ -39,7 +39,7 @@ public struct ServiceWorkload: Sendable {
   }
 
   public var graceSeconds: Int {
-    Int(object.at("spec", "template", "spec", "terminationGracePeriodSeconds").int64 ?? 10)
+    Int(AnyKind.Workload(value: object).spec.template.spec.terminationGracePeriodSeconds ?? 10)
   }
 
   /// The conditions that the service waits for, by the object names of the other services.
@@ -155,12 +155,11 @@ public struct ServiceWorkload: Sendable {
   /// Returns the patch that updates the workload to `desired` without replacing its pods, or nil if
   /// they must be replaced.
   public func update(to desired: JSONValue) -> APIWrite? {
-    let (old, new) = (
-      object.at("spec", "template", "spec", "containers")[0],
-      desired.at("spec", "template", "spec", "containers")[0]
-    )
+    let images = [object, desired].map {
+      AnyKind.Workload(value: $0).spec.template.spec.containers.first?.image
+    }
     guard desired.label(ComposeMetadata.version) == object.label(ComposeMetadata.version),
-      old?["image"] == new?["image"]
+      images[0] == images[1]
     else { return nil }
     var annotations = desired.at("metadata", "annotations").object ?? JSONObject()
     annotations[ComposeMetadata.stopped] = JSONValue.null

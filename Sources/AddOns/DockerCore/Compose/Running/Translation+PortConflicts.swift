@@ -1,4 +1,6 @@
 public import JSON
+import KubeClientCore
+import Objects
 
 extension Translation {
   /// Returns errors for the published ports that a pod in another namespace uses. `pods` are the
@@ -6,11 +8,10 @@ extension Translation {
   public func portConflicts(with pods: [JSONValue]) -> [ComposeFinding] {
     var findings: [ComposeFinding] = []
     for pod in pods where !Container(pod: pod).isFinished {
-      guard let other = pod["metadata"]?["namespace"]?.string, other != namespace else { continue }
-      let containers = pod["spec"]?["containers"]?.array ?? []
-      let usedPorts = containers.flatMap { $0["ports"]?.array ?? [] }.map(
-        ComposePort.init(ofContainer:))
-      findings += portConflicts(holder: "pod \(other)/\(Container(pod: pod).pod)") {
+      let pod = CoreV1.Pod(value: pod)
+      guard let other = pod.metadata.namespace.nonEmpty, other != namespace else { continue }
+      let usedPorts = pod.spec.containers.flatMap(\.ports).map(ComposePort.init(ofContainer:))
+      findings += portConflicts(holder: "pod \(other)/\(pod.metadata.name)") {
         usedPorts.contains(where: $0.collides)
       }
     }

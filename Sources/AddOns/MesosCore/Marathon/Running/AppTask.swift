@@ -1,11 +1,13 @@
 import Base
 import JSON
 import KubeClientCore
+import Objects
 
 /// A pod of an app, seen as one of Marathon's tasks.
 struct AppTask {
   let app: PathID
   let pod: JSONValue
+  private let status: CoreV1.PodStatus
 
   enum State: String {
     case staging = "TASK_STAGING"
@@ -15,26 +17,24 @@ struct AppTask {
 
   /// Returns nil for a pod that belongs to no app or has terminated.
   init?(_ pod: JSONValue) {
-    guard let app = pod.appID, !["Failed", "Succeeded"].contains(pod["status"]?["phase"]?.string)
-    else { return nil }
-    self.app = app
-    self.pod = pod
+    status = CoreV1.Pod(value: pod).status
+    guard let app = pod.appID, !["Failed", "Succeeded"].contains(status.phase) else { return nil }
+    (self.app, self.pod) = (app, pod)
   }
 
   var id: String { app.taskPrefix + pod.name }
   var address: ObjectAddress { FollowedCollection.taskPods.address(of: pod.name) }
-  var node: String? { pod["spec"]?["nodeName"]?.string }
+  var node: String? { CoreV1.Pod(value: pod).spec.nodeName.nonEmpty }
   /// The pod's IP address, because clients combine a task's host with its ports.
-  var host: String? { pod["status"]?["podIP"]?.string }
-  var stagedAt: WallTime? { pod["metadata"]?["creationTimestamp"]?.time }
-  var startedAt: WallTime? { container["state"]?["running"]?["startedAt"]?.time }
-  var isReady: Bool { state == .running && pod.condition("Ready")["status"] == "True" }
+  var host: String? { status.podIP.nonEmpty }
+  var stagedAt: WallTime? { CoreV1.Pod(value: pod).metadata.creationTimestamp }
+  var startedAt: WallTime? { container.state.running?.startedAt }
+  var isReady: Bool { state == .running && status.conditions.isTrue("Ready") }
 
   var state: State { pod.isBeingDeleted ? .killing : startedAt == nil ? .staging : .running }
 
   var version: WallTime {
-    let label = pod["metadata"]?["labels"]?[AppWorkload.MetadataKey.version]?.string
-    return WallTime(milliseconds: label.flatMap { Int64($0) } ?? 0)
+    WallTime(milliseconds: pod.label(AppWorkload.MetadataKey.version).flatMap { Int64($0) } ?? 0)
   }
 
   var ports: [Int] {
@@ -46,13 +46,13 @@ struct AppTask {
     guard let checks, let grace = checks.graceSeconds, state == .running, let startedAt else {
       return nil
     }
-    let hasPassed = container["started"] == true
+    let hasPassed = container.started == true
     if checks.hasReadinessCheck ? hasPassed : isReady { return true }
     let wasReady = hasPassed && (readinessChangedAt ?? startedAt) > startedAt
     return wasReady || now.milliseconds - startedAt.milliseconds > grace * 1000 ? false : nil
   }
 
-  var readinessChangedAt: WallTime? { pod.condition("Ready")["lastTransitionTime"]?.time }
+  var readinessChangedAt: WallTime? { status.conditions["Ready"]?.lastTransitionTime }
 
   // MARK: - Failures
 
@@ -63,45 +63,46 @@ struct AppTask {
 
   /// The last exit of the task's program, or else the reason why it cannot start.
   var failure: Failure? {
-    guard let end = container["state"]?["terminated"] ?? container["lastState"]?["terminated"],
-      let time = end["finishedAt"]?.time
+    guard let end = container.state.terminated ?? container.lastState.terminated,
+      let time = end.finishedAt
     else {
-      guard let stagedAt, let message = waiting["message"]?.string else { return nil }
+      guard let stagedAt, let message = waiting.message.nonEmpty else { return nil }
       return Failure(time: stagedAt, message: message)
     }
-    let exit = "Command exited with status \(end["exitCode"]?.int64 ?? 0)"
-    let words = [exit, end["reason"]?.string, end["message"]?.string].compactMap(\.self)
+    let words = ["Command exited with status \(end.exitCode)", end.reason, end.message].filter {
+      !$0.isEmpty
+    }
     return Failure(time: time, message: words.joined(separator: ": "))
   }
 
   /// The reason why the scheduler or the node agent is waiting.
   var waitingReason: String? {
-    (waiting["message"] ?? pod.condition("PodScheduled")["message"])?.string
+    waiting.message.nonEmpty ?? status.conditions["PodScheduled"]?.message.nonEmpty
   }
 
   /// Whether the task is in backoff between two start attempts.
   var isDelayed: Bool {
-    ["CrashLoopBackOff", "ImagePullBackOff", "ErrImagePull"].contains(waiting["reason"]?.string)
+    ["CrashLoopBackOff", "ImagePullBackOff", "ErrImagePull"].contains(waiting.reason)
   }
 
   /// Returns the remaining backoff. The node agent reports it only in a message, such as "back-off
   /// 20s restarting".
   func delaySeconds(after now: WallTime) -> Int {
-    let words = (waiting["message"]?.string ?? "").split(byte: " ")
+    let words = waiting.message.split(byte: " ")
     guard isDelayed, let failure, words.count > 1, let pause = Duration(goText: String(words[1]))
     else { return 0 }
     return Int(max(failure.time.milliseconds + pause.milliseconds - now.milliseconds, 0) / 1000)
   }
 
-  private var waiting: JSONValue { container["state"]?["waiting"] ?? [:] }
+  private var waiting: CoreV1.ContainerStateWaiting { container.state.waiting ?? .empty }
 
   /// The status of the task's container, or of the fetcher if that has failed.
-  private var container: JSONValue {
-    if pod.condition("Initialized")["status"] == "False",
-      let fetcher = pod["status"]?["initContainerStatuses"]?[0], fetcher["state"]?["waiting"] != nil
+  private var container: CoreV1.ContainerStatus {
+    if status.conditions["Initialized"]?.status == "False",
+      let fetcher = status.initContainerStatuses.first, fetcher.state.waiting != nil
     {
       return fetcher
     }
-    return pod["status"]?["containerStatuses"]?[0] ?? [:]
+    return status.containerStatuses.first ?? .empty
   }
 }

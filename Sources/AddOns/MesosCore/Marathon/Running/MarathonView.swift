@@ -2,6 +2,7 @@ import Base
 import ControllerRuntimeCore
 import JSON
 import KubeClientCore
+import Objects
 
 /// A snapshot of the objects in the add-on's namespace, in Marathon's terms.
 struct MarathonView {
@@ -29,7 +30,7 @@ struct MarathonView {
     var found: [String: Deployment] = [:]
     corruption = nil
     for object in cache.objects(of: .history) {
-      let key = "\(object.name) \(object["metadata"]?["resourceVersion"]?.string ?? "")"
+      let key = "\(object.name) \(AnyKind.Object(value: object).metadata.resourceVersion)"
       do {
         found[key] = if let known = parsed[key] { known } else { try Deployment(object: object) }
       } catch {

@@ -7,7 +7,7 @@ import Objects
 struct ObservedPod {
   let meta: ObjectMeta
   let info: PodSummary
-  private let status: JSONValue
+  private let status: CoreV1.PodStatus
 
   private static let launchFailures: Set<String> = [
     "ErrImagePull", "ImagePullBackOff", "InvalidImageName", "CreateContainerError",
@@ -17,7 +17,7 @@ struct ObservedPod {
   init(_ pod: JSONObject) {
     meta = ObjectMeta(of: pod)
     info = PodSummary(pod)
-    status = pod["status"] ?? .null
+    status = CoreV1.Pod(pod).status
   }
 
   /// The ID of the pod's framework, or nil for an ordinary pod.
@@ -38,29 +38,28 @@ struct ObservedPod {
 
   /// The scheduler's message, if the pod is unschedulable.
   var unschedulableReason: String? {
-    status["conditions"]?.array?.first { $0["reason"] == "Unschedulable" }?["message"]?.string
+    status.conditions.first { $0.reason == "Unschedulable" }?.message.nonEmpty
   }
 
   var taskStatus: TaskStatus {
-    let container = status["containerStatuses"]?[0]?["state"] ?? .null
-    if info.isTerminal { return terminalStatus(exit: container["terminated"] ?? .null) }
+    let container = status.containerStatuses.first ?? .empty
+    if info.isTerminal { return terminalStatus(exit: container.state.terminated) }
     if info.phase == .running {
-      return TaskStatus(state: .running, address: status["podIP"]?.string)
+      return TaskStatus(state: .running, address: status.podIP.nonEmpty)
     }
-    guard let waiting = container["waiting"],
-      Self.launchFailures.contains(waiting["reason"]?.string ?? "")
+    guard let waiting = container.state.waiting, Self.launchFailures.contains(waiting.reason)
     else { return TaskStatus(state: .staging) }
-    let parts = [status["containerStatuses"]?[0]?["image"], waiting["reason"], waiting["message"]]
-    let message = parts.compactMap { $0?.string }.joined(separator: ": ")
+    let parts = [container.image, waiting.reason, waiting.message]
+    let message = parts.filter { !$0.isEmpty }.joined(separator: ": ")
     return TaskStatus(state: .failed, reason: .launchFailed, message: message)
   }
 
-  private func terminalStatus(exit: JSONValue) -> TaskStatus {
+  private func terminalStatus(exit: CoreV1.ContainerStateTerminated?) -> TaskStatus {
     if meta.isBeingDeleted { return TaskStatus(state: .killed) }
-    let code = exit["exitCode"]?.int64.map { "Command exited with status \($0)" }
+    let code = exit.map { "Command exited with status \($0.exitCode)" }
     return TaskStatus(
       state: info.phase == .succeeded ? .finished : .failed,
-      reason: exit["reason"] == "OOMKilled" ? .memoryLimit : nil,
-      message: status["message"]?.string ?? exit["message"]?.string ?? code)
+      reason: exit?.reason == "OOMKilled" ? .memoryLimit : nil,
+      message: status.message.nonEmpty ?? exit?.message.nonEmpty ?? code)
   }
 }
