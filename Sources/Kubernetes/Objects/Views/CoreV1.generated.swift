@@ -512,6 +512,32 @@ public enum CoreV1 {
     public var tcpSocket: CoreV1.TCPSocketAction? { get { json[optionalObject: "tcpSocket"].map { .init($0) } } set { json[optionalObject: "tcpSocket"] = newValue?.json } }
   }
 
+  public struct LimitRange: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var apiVersion: String { get { json[string: "apiVersion", omitsEmpty: false] } set { json[string: "apiVersion", omitsEmpty: false] = newValue } }
+    public var kind: String { get { json[string: "kind", omitsEmpty: false] } set { json[string: "kind", omitsEmpty: false] = newValue } }
+    public var metadata: MetaV1.ObjectMeta { get { .init(json[object: "metadata"]) } set { json[object: "metadata"] = newValue.json } }
+    public var spec: CoreV1.LimitRangeSpec { get { .init(json[object: "spec"]) } set { json[object: "spec"] = newValue.json } }
+  }
+
+  public struct LimitRangeItem: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var `default`: ResourceList { get { json[resources: "default"] } set { json[resources: "default"] = newValue } }
+    public var defaultRequest: ResourceList { get { json[resources: "defaultRequest"] } set { json[resources: "defaultRequest"] = newValue } }
+    public var max: ResourceList { get { json[resources: "max"] } set { json[resources: "max"] = newValue } }
+    public var maxLimitRequestRatio: ResourceList { get { json[resources: "maxLimitRequestRatio"] } set { json[resources: "maxLimitRequestRatio"] = newValue } }
+    public var min: ResourceList { get { json[resources: "min"] } set { json[resources: "min"] = newValue } }
+    public var type: String { get { json[string: "type", omitsEmpty: false] } set { json[string: "type", omitsEmpty: false] = newValue } }
+  }
+
+  public struct LimitRangeSpec: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var limits: [CoreV1.LimitRangeItem] { get { json[views: "limits", omitsEmpty: false] } set { json[views: "limits", omitsEmpty: false] = newValue } }
+  }
+
   public struct LinuxContainerUser: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
@@ -1122,6 +1148,31 @@ public enum CoreV1 {
     public var resourceID: String { get { json[string: "resourceID", omitsEmpty: false] } set { json[string: "resourceID", omitsEmpty: false] = newValue } }
   }
 
+  public struct ResourceQuota: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var apiVersion: String { get { json[string: "apiVersion", omitsEmpty: false] } set { json[string: "apiVersion", omitsEmpty: false] = newValue } }
+    public var kind: String { get { json[string: "kind", omitsEmpty: false] } set { json[string: "kind", omitsEmpty: false] = newValue } }
+    public var metadata: MetaV1.ObjectMeta { get { .init(json[object: "metadata"]) } set { json[object: "metadata"] = newValue.json } }
+    public var spec: CoreV1.ResourceQuotaSpec { get { .init(json[object: "spec"]) } set { json[object: "spec"] = newValue.json } }
+    public var status: CoreV1.ResourceQuotaStatus { get { .init(json[object: "status"]) } set { json[object: "status"] = newValue.json } }
+  }
+
+  public struct ResourceQuotaSpec: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var hard: ResourceList { get { json[resources: "hard"] } set { json[resources: "hard"] = newValue } }
+    public var scopeSelector: CoreV1.ScopeSelector? { get { json[optionalObject: "scopeSelector"].map { .init($0) } } set { json[optionalObject: "scopeSelector"] = newValue?.json } }
+    public var scopes: [String] { get { json[strings: "scopes"] } set { json[strings: "scopes"] = newValue } }
+  }
+
+  public struct ResourceQuotaStatus: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var hard: ResourceList { get { json[resources: "hard"] } set { json[resources: "hard"] = newValue } }
+    public var used: ResourceList { get { json[resources: "used"] } set { json[resources: "used"] = newValue } }
+  }
+
   public struct ResourceRequirements: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
@@ -1144,6 +1195,20 @@ public enum CoreV1 {
     public var role: String { get { json[string: "role"] } set { json[string: "role"] = newValue } }
     public var type: String { get { json[string: "type"] } set { json[string: "type"] = newValue } }
     public var user: String { get { json[string: "user"] } set { json[string: "user"] = newValue } }
+  }
+
+  public struct ScopeSelector: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var matchExpressions: [CoreV1.ScopedResourceSelectorRequirement] { get { json[views: "matchExpressions"] } set { json[views: "matchExpressions"] = newValue } }
+  }
+
+  public struct ScopedResourceSelectorRequirement: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var `operator`: String { get { json[string: "operator", omitsEmpty: false] } set { json[string: "operator", omitsEmpty: false] = newValue } }
+    public var scopeName: String { get { json[string: "scopeName", omitsEmpty: false] } set { json[string: "scopeName", omitsEmpty: false] = newValue } }
+    public var values: [String] { get { json[strings: "values"] } set { json[strings: "values"] = newValue } }
   }
 
   public struct SeccompProfile: ObjectView {
@@ -1229,6 +1294,17 @@ public enum CoreV1 {
     public var metadata: MetaV1.ObjectMeta { get { .init(json[object: "metadata"]) } set { json[object: "metadata"] = newValue.json } }
     public var spec: CoreV1.ServiceSpec { get { .init(json[object: "spec"]) } set { json[object: "spec"] = newValue.json } }
     public var status: CoreV1.ServiceStatus { get { .init(json[object: "status"]) } set { json[object: "status"] = newValue.json } }
+  }
+
+  public struct ServiceAccount: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var apiVersion: String { get { json[string: "apiVersion", omitsEmpty: false] } set { json[string: "apiVersion", omitsEmpty: false] = newValue } }
+    public var automountServiceAccountToken: Bool? { get { json[optionalBool: "automountServiceAccountToken"] } set { json[optionalBool: "automountServiceAccountToken"] = newValue } }
+    public var imagePullSecrets: [CoreV1.LocalObjectReference] { get { json[views: "imagePullSecrets"] } set { json[views: "imagePullSecrets"] = newValue } }
+    public var kind: String { get { json[string: "kind", omitsEmpty: false] } set { json[string: "kind", omitsEmpty: false] = newValue } }
+    public var metadata: MetaV1.ObjectMeta { get { .init(json[object: "metadata"]) } set { json[object: "metadata"] = newValue.json } }
+    public var secrets: [CoreV1.ObjectReference] { get { json[views: "secrets"] } set { json[views: "secrets"] = newValue } }
   }
 
   public struct ServiceAccountTokenProjection: ObjectView {
