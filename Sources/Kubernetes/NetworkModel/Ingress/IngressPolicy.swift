@@ -47,7 +47,7 @@ public struct IngressPolicy: Hashable, Sendable {
     upstream.client = json["client"].map(IngressRecord.Certificate.init)
     scope = HostScope(json["scope"])
     logsAccess = json["log"] == true
-    trustedProxies = json.list("proxies").flatMap(\.ranges)
+    trustedProxies = json.list("proxies").compactMap(\.string).flatMap(\.ranges)
   }
 
   var json: JSONValue {

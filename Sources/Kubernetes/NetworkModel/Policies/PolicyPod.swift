@@ -20,20 +20,19 @@ public struct PolicyPod: Equatable, Sendable {
 
   /// Reads the metadata and the spec of a core/v1 Pod.
   public init(_ pod: JSONValue, at addresses: [IPAddress]) {
-    let (meta, spec) = (pod["metadata"], pod["spec"])
-    let sidecars = (spec?["initContainers"]).list.filter { $0["restartPolicy"] == "Always" }
-    let ports = ((spec?["containers"]).list + sidecars).flatMap { $0["ports"].list }
+    let pod = CoreV1.Pod(value: pod)
+    let ports = (pod.spec.containers + pod.spec.sidecars).flatMap(\.ports)
     self.init(
-      namespace: meta?["namespace"]?.string ?? "default", addresses: addresses,
-      labels: (meta?["labels"]).labels, ports: ports.compactMap(Self.namedPort))
+      namespace: pod.metadata.namespace.nonEmpty ?? "default", addresses: addresses,
+      labels: pod.metadata.labels.dictionary, ports: ports.compactMap(Self.namedPort))
   }
 
   /// Reads a core/v1 Pod with its status. Returns nil if the pod has no IP of its own, or has
   /// terminated and released it.
   public init?(_ pod: JSONObject) {
-    guard let status = pod["status"], status["podIP"] != status["hostIP"],
-      pod["spec"]?["hostNetwork"] != true, status["phase"] != "Succeeded",
-      status["phase"] != "Failed"
+    let status = CoreV1.Pod(pod).status
+    guard status.podIP != status.hostIP, !CoreV1.Pod(pod).spec.hostNetwork,
+      status.phase != "Succeeded", status.phase != "Failed"
     else { return nil }
     let addresses = Self.addresses(inStatusOf: pod)
     guard !addresses.isEmpty else { return nil }
@@ -42,9 +41,8 @@ public struct PolicyPod: Equatable, Sendable {
 
   /// Returns the addresses that a core/v1 Pod reports, which may be those of its node.
   public static func addresses(inStatusOf pod: JSONObject) -> [IPAddress] {
-    let status = pod["status"]
-    let texts = [status?["podIP"]] + (status?["podIPs"]).list.map { $0["ip"] }
-    return Set(texts.compactMap { $0?.string.flatMap { IPAddress($0) } }).sorted()
+    let status = CoreV1.Pod(pod).status
+    return Set(([status.podIP] + status.podIPs.map(\.ip)).compactMap { IPAddress($0) }).sorted()
   }
 
   /// Returns a synthetic pod for a node's DNS server. Policies written for Kubernetes allow DNS by
@@ -58,12 +56,11 @@ public struct PolicyPod: Equatable, Sendable {
       ])
   }
 
-  private static func namedPort(_ json: JSONValue) -> NamedPort? {
-    guard let name = json["name"]?.string, !name.isEmpty,
-      let transport = IPProtocol(json["protocol"]?.string ?? "TCP"),
-      let number = json["containerPort"]?.int64.flatMap(UInt16.init(exactly:))
+  private static func namedPort(_ port: CoreV1.ContainerPort) -> NamedPort? {
+    guard !port.name.isEmpty, let transport = IPProtocol(port.protocol.nonEmpty ?? "TCP"),
+      let number = port.containerPort.portNumber
     else { return nil }
-    return NamedPort(name: name, transport: transport, number: number)
+    return NamedPort(name: port.name, transport: transport, number: number)
   }
 
   // MARK: - Store encoding
@@ -74,7 +71,7 @@ public struct PolicyPod: Equatable, Sendable {
     guard !addresses.isEmpty else { return nil }
     self.init(
       namespace: namespace, addresses: addresses, labels: record["labels"].labels,
-      ports: record["ports"].list.compactMap(Self.namedPort))
+      ports: record["ports"].list.compactMap { Self.namedPort(.init(value: $0)) })
   }
 
   /// The stored form. Equal pods produce equal values.

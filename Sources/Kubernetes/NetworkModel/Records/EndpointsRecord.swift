@@ -1,5 +1,6 @@
 public import Base
 public import JSON
+import Objects
 
 /// The fields of an EndpointSlice that proxies and DNS servers use.
 public struct EndpointsRecord: Hashable, Sendable {
@@ -54,13 +55,14 @@ public struct EndpointsRecord: Hashable, Sendable {
 extension EndpointsRecord {
   /// Reads a discovery/v1 EndpointSlice. Missing fields get the API's defaults.
   public init(_ slice: JSONObject) {
-    let slice = JSONValue.object(slice)
-    ports = slice.list("ports").compactMap(NamedPort.init)
-    let listed = slice["addressType"] == "FQDN" ? [] : slice.list("endpoints")
-    let groups = (slice["metadata"]?["annotations"]?[Self.groupsAnnotation]?.string ?? "")
+    let slice = DiscoveryV1.EndpointSlice(slice)
+    ports = slice.ports.compactMap { NamedPort(CoreV1.ServicePort($0.json)) }
+    // Groups are matched by index, so elements that are not objects must be counted.
+    let listed = slice.addressType == "FQDN" ? [] : slice.value.list("endpoints")
+    let groups = (slice.metadata.annotations[Self.groupsAnnotation] ?? "")
       .split(byte: ",", omittingEmptySubsequences: false)
     endpoints = listed.enumerated().compactMap { index, json in
-      var endpoint = Endpoint(json)
+      var endpoint = Endpoint(DiscoveryV1.Endpoint(value: json))
       if index < groups.count, !groups[index].isEmpty { endpoint?.group = String(groups[index]) }
       return endpoint
     }
@@ -68,16 +70,16 @@ extension EndpointsRecord {
 }
 
 extension EndpointsRecord.Endpoint {
-  fileprivate init?(_ json: JSONValue) {
-    let conditions = json["conditions"]
-    let isReady = conditions?["ready"] != false
-    guard isReady || conditions?["serving"] != false && conditions?["terminating"] == true,
+  fileprivate init?(_ endpoint: DiscoveryV1.Endpoint) {
+    let conditions = endpoint.conditions
+    let isReady = conditions.ready != false
+    guard isReady || conditions.serving != false && conditions.terminating == true,
       // The API defines no meaning for additional addresses.
-      let address = json["addresses"]?[0]?.address
+      let address = endpoint.addresses.first.flatMap({ IPAddress($0) })
     else { return nil }
     self.init(
-      address, state: isReady ? .ready : .terminating, node: json["nodeName"]?.nonEmptyString,
-      zone: json["zone"]?.nonEmptyString, hostname: json["hostname"]?.nonEmptyString)
+      address, state: isReady ? .ready : .terminating, node: endpoint.nodeName?.nonEmpty,
+      zone: endpoint.zone?.nonEmpty, hostname: endpoint.hostname?.nonEmpty)
   }
 }
 

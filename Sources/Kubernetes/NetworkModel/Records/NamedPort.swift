@@ -1,5 +1,5 @@
 public import Base
-import JSON
+import Objects
 
 /// A port of a Service or of its endpoints. The two are matched by name and protocol.
 public struct NamedPort: Hashable, Sendable {
@@ -20,13 +20,12 @@ public struct NamedPort: Hashable, Sendable {
   }
 
   /// Reads a core/v1 ServicePort or a discovery/v1 EndpointPort that has a number.
-  init?(_ json: JSONValue) {
-    guard let number = json["port"]?.portNumber,
-      let transport = IPProtocol(json["protocol"]?.nonEmptyString ?? "TCP")
+  init?(_ port: CoreV1.ServicePort) {
+    guard let number = port.port.portNumber,
+      let transport = IPProtocol(port.protocol.nonEmpty ?? "TCP")
     else { return nil }
     self.init(
-      name: json["name"]?.string ?? "", transport: transport, number: number,
-      nodePort: json["nodePort"]?.portNumber)
+      name: port.name, transport: transport, number: number, nodePort: port.nodePort.portNumber)
   }
 }
 

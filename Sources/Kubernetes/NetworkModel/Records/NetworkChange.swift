@@ -30,14 +30,14 @@ public enum NetworkChange: Hashable, Sendable {
   /// Creates the record for an API object. Returns nil for an object of another kind, an object
   /// without a name, or an EndpointSlice without a Service label.
   public init?(kind: String, object: JSONObject) {
-    let meta = object["metadata"]
-    guard let name = meta?["name"]?.nonEmptyString else { return nil }
-    let namespace = meta?["namespace"]?.nonEmptyString ?? "default"
+    let meta = object.metadata
+    guard let name = meta.name.nonEmpty else { return nil }
+    let namespace = meta.namespace.nonEmpty ?? "default"
     switch kind {
     case "Service":
       self = .service(ServiceName(namespace: namespace, name: name), ServiceRecord(object))
     case "EndpointSlice":
-      guard let service = meta?["labels"]?[EndpointsRecord.serviceLabel]?.nonEmptyString else {
+      guard let service = meta.labels[EndpointsRecord.serviceLabel]?.nonEmpty else {
         return nil
       }
       self = .endpoints(

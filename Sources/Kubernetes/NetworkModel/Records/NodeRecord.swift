@@ -1,5 +1,6 @@
 public import Base
 public import JSON
+import Objects
 
 /// The fields of a Node that proxies use.
 public struct NodeRecord: Hashable, Sendable {
@@ -24,18 +25,17 @@ public struct NodeRecord: Hashable, Sendable {
 
   /// Reads a core/v1 Node.
   public init(_ node: JSONObject) {
-    let listed = node["status"]?.list("addresses") ?? []
-    let ranked = ["InternalIP", "ExternalIP"].flatMap { (type: JSONValue) in
-      listed.filter { $0["type"] == type }.compactMap { $0["address"]?.address }
+    let node = CoreV1.Node(node)
+    let ranked = ["InternalIP", "ExternalIP"].flatMap { type in
+      node.status.addresses.filter { $0.type == type }.compactMap { IPAddress($0.address) }
     }
-    let spec = node["spec"] ?? .null
-    let annotated = node["metadata"]?["annotations"]?[Self.podRangeAnnotation]?.ranges ?? []
-    let specified = ([spec["podCIDR"] ?? .null] + spec.list("podCIDRs")).flatMap(\.ranges)
+    let annotated = node.metadata.annotations[Self.podRangeAnnotation]?.ranges ?? []
+    let specified = ([node.spec.podCIDR] + node.spec.podCIDRs).flatMap(\.ranges)
     addresses = IPFamily.allCases.compactMap { ranked.first(of: $0) }
     podRanges = IPFamily.allCases.compactMap {
       (annotated.isEmpty ? specified : annotated).first(of: $0)
     }
-    zone = node["metadata"]?["labels"]?[Self.zoneLabel]?.nonEmptyString
+    zone = node.metadata.labels[Self.zoneLabel]?.nonEmpty
   }
 }
 

@@ -1,5 +1,6 @@
 public import Base
 public import JSON
+import Objects
 
 /// The fields of a Service that proxies and DNS servers use.
 public struct ServiceRecord: Hashable, Sendable {
@@ -58,52 +59,51 @@ public struct ServiceRecord: Hashable, Sendable {
 
 extension ServiceRecord {
   /// Reads a core/v1 Service. Missing fields get the API's defaults.
-  public init(_ service: JSONObject) {
-    let spec = service["spec"] ?? .null
-    self.init(ports: spec.list("ports").compactMap(NamedPort.init))
-    guard spec["type"] != "ExternalName" else {
-      externalName = spec["externalName"]?.string
+  public init(_ json: JSONObject) {
+    let service = CoreV1.Service(json)
+    let (meta, spec) = (service.metadata, service.spec)
+    self.init(ports: spec.ports.compactMap(NamedPort.init))
+    guard spec.type != "ExternalName" else {
+      externalName = spec.json["externalName"]?.string
       return
     }
-    let specified = ([spec["clusterIP"] ?? .null] + spec.list("clusterIPs")).compactMap(\.address)
+    let specified = ([spec.clusterIP] + spec.clusterIPs).compactMap { IPAddress($0) }
     clusterIPs = IPFamily.allCases.compactMap { specified.first(of: $0) }
     prefersIPv6 = clusterIPs.count == 2 && specified.first?.family == .v6
-    externalAddresses = spec.list("externalIPs").compactMap(\.address)
-    if spec["type"] == "LoadBalancer" { readLoadBalancer(of: service) }
+    externalAddresses = spec.externalIPs.compactMap { IPAddress($0) }
+    if spec.type == "LoadBalancer" { readLoadBalancer(of: service) }
     externalAddresses.sort { $0.family < $1.family }
-    if spec["sessionAffinity"] == "ClientIP" {
-      let seconds = spec["sessionAffinityConfig"]?["clientIP"]?["timeoutSeconds"]?.int64
+    if spec.sessionAffinity == "ClientIP" {
+      let seconds = spec.sessionAffinityConfig?.clientIP?.timeoutSeconds
       affinitySeconds = UInt32(min(max(seconds ?? 10_800, 1), 86_400))
     }
-    if spec["internalTrafficPolicy"] == "Local" { internalPolicy = .local }
-    if spec["externalTrafficPolicy"] == "Local" { externalPolicy = .local }
-    switch spec["trafficDistribution"]?.string {
+    if spec.internalTrafficPolicy == "Local" { internalPolicy = .local }
+    if spec.externalTrafficPolicy == "Local" { externalPolicy = .local }
+    switch spec.trafficDistribution {
     case "PreferClose", "PreferSameZone": distribution = .sameZone
     case "PreferSameNode": distribution = .sameNode
     default: break
     }
-    let meta = service["metadata"]
     isProxied = ["service-proxy-name", "headless"].allSatisfy {
-      meta?["labels"]?["service.kubernetes.io/\($0)"]?.string == nil
+      meta.labels["service.kubernetes.io/\($0)"] == nil
     }
-    weights = meta?["annotations"]?[TrafficWeights.annotation]?.string.flatMap(TrafficWeights.init)
-    if let time = meta?["creationTimestamp"]?.string.flatMap(WallTime.init(rfc3339:)) {
+    weights = meta.annotations[TrafficWeights.annotation].flatMap(TrafficWeights.init)
+    if let time = meta.creationTimestamp {
       creationSeconds = UInt64(clamping: time.milliseconds / 1000)
     }
   }
 
-  private mutating func readLoadBalancer(of service: JSONObject) {
-    let spec = service["spec"] ?? .null
-    healthCheckPort = spec["healthCheckNodePort"]?.portNumber
-    var sources = spec.list("loadBalancerSourceRanges")
+  private mutating func readLoadBalancer(of service: CoreV1.Service) {
+    healthCheckPort = service.spec.healthCheckNodePort.portNumber
+    // A source that is not a string must still restrict access, so these are read as JSON.
+    var sources = service.spec.value.list("loadBalancerSourceRanges")
     let annotation = "service.beta.kubernetes.io/load-balancer-source-ranges"
-    if sources.isEmpty, let text = service["metadata"]?["annotations"]?[annotation], text != "" {
+    if sources.isEmpty, let text = service.metadata.annotations.json[annotation], text != "" {
       sources = [text]
     }
-    sourceRanges = Set(sources.flatMap(\.ranges)).sorted()
-    let ingress = service["status"]?["loadBalancer"]?.list("ingress") ?? []
-    for entry in ingress where entry["ipMode"] != "Proxy" {
-      guard let address = entry["ip"]?.address else { continue }
+    sourceRanges = Set(sources.compactMap(\.string).flatMap(\.ranges)).sorted()
+    for entry in service.status.loadBalancer.ingress where entry.ipMode != "Proxy" {
+      guard let address = IPAddress(entry.ip) else { continue }
       if sources.isEmpty || sourceRanges.contains(IPRange(all: address.family)) {
         externalAddresses.append(address)
       } else {

@@ -18,18 +18,16 @@ public enum TableFile {
     var records: [NetworkChange] = []
     var keys: Set<NetworkKey> = []
     for json in try objects(in: text) {
-      let kind = json["kind"]?.string ?? ""
+      let parsed = AnyKind.Object(value: json)
+      let (kind, name) = (parsed.kind, parsed.metadata.name)
       func parseError(_ problem: String) -> ParseError {
-        let name = json["metadata"]?["name"]?.string ?? ""
-        return ParseError(description: "object \(records.count + 1) (\(kind)/\(name)): \(problem)")
+        ParseError(description: "object \(records.count + 1) (\(kind)/\(name)): \(problem)")
       }
       guard let object = json.object, let record = NetworkChange(kind: kind, object: object) else {
         guard ["Service", "Node", "EndpointSlice"].contains(kind) else {
           throw parseError("the kind must be Service, Node or EndpointSlice")
         }
-        guard json["metadata"]?["name"]?.nonEmptyString != nil else {
-          throw parseError("metadata.name is required")
-        }
+        guard !name.isEmpty else { throw parseError("metadata.name is required") }
         throw parseError("an EndpointSlice must have the label \(EndpointsRecord.serviceLabel)")
       }
       if let problem = problem(of: json, readAs: record) { throw parseError(problem) }
@@ -56,7 +54,7 @@ public enum TableFile {
       return "spec.clusterIP must be an IP address or None"
     }
     let ports = spec.list("ports") + json.list("ports").filter { $0["port"]?.isNull == false }
-    if let port = ports.first(where: { NamedPort($0) == nil }) {
+    if let port = ports.first(where: { NamedPort(CoreV1.ServicePort(value: $0)) == nil }) {
       return "\(port.text()) must have a port from 1 to 65535 and the protocol TCP, UDP or SCTP"
     }
     guard json["addressType"] != "FQDN" else { return nil }
