@@ -16,14 +16,14 @@ public struct PreparedPod: Sendable {
   public mutating func replica(for pod: JSONObject) -> JSONObject? {
     let (meta, own) = (CoreV1.Pod(pod).metadata, CoreV1.Pod(submitted).metadata)
     var renamed = pod
-    renamed.edit("metadata") { $0["name"] = .string(own.name) }
+    renamed.metadata.name = own.name
     // Without a controller, each pod gets a token volume with a unique name.
     guard Self.differInSuffix(meta.name, own.name), renamed == submitted,
       meta.ownerReferences.contains(where: { $0.controller == true })
     else { return nil }
     cacheEncodings()
     var replica = prepared
-    replica.edit("metadata") { $0["name"] = .string(meta.name) }
+    replica.metadata.name = meta.name
     return replica
   }
 

@@ -1,5 +1,6 @@
 import CEL
 public import JSON
+import Objects
 
 /// A compiled ValidatingAdmissionPolicy or MutatingAdmissionPolicy.
 public struct Policy: Sendable {
@@ -31,35 +32,33 @@ public struct Policy: Sendable {
 
   /// Compiles the expressions for objects and params of these types.
   init(_ json: JSONObject, object: CELType, params: CELType) {
-    let spec = json["spec"]
-    name = json["metadata"]?["name"]?.string ?? ""
-    filter = RequestFilter(spec?["matchConstraints"], rulesField: "resourceRules")
-    failsOpen = spec?["failurePolicy"] == "Ignore"
-    paramKind = spec?["paramKind"]?.object.map {
-      ($0["apiVersion"]?.string ?? "", $0["kind"]?.string ?? "")
-    }
+    // A MutatingAdmissionPolicy has the same fields, plus `mutations` and `reinvocationPolicy`.
+    let spec = AdmissionregistrationV1.ValidatingAdmissionPolicySpec(value: json["spec"])
+    let mutationList = spec.json["mutations"]
+    name = json.metadata.name
+    filter = RequestFilter(spec.matchConstraints?.value, rulesField: "resourceRules")
+    failsOpen = spec.failurePolicy == "Ignore"
+    paramKind = spec.paramKind.map { ($0.apiVersion, $0.kind) }
     var scope = ExpressionScope(object: object, params: paramKind == nil ? nil : params)
-    kindName = spec?["mutations"] == nil ? "ValidatingAdmissionPolicy" : "MutatingAdmissionPolicy"
-    isReinvoked = spec?["reinvocationPolicy"] == "IfNeeded"
-    conditions = MatchConditions(spec?["matchConditions"], scope)
-    if spec?["mutations"] != nil { scope.library = .mutation }
-    variables = Self.variables(spec?["variables"]?.array ?? [], into: &scope)
-    mutations = (spec?["mutations"]?.array ?? []).map { [scope] in PolicyMutation($0, scope) }
+    kindName = mutationList == nil ? "ValidatingAdmissionPolicy" : "MutatingAdmissionPolicy"
+    isReinvoked = spec.json["reinvocationPolicy"] == "IfNeeded"
+    conditions = MatchConditions(spec.json["matchConditions"], scope)
+    if mutationList != nil { scope.library = .mutation }
+    variables = Self.variables(spec.variables, into: &scope)
+    mutations = (mutationList?.array ?? []).map { [scope] in PolicyMutation($0, scope) }
     let messageScope = scope.withoutAuthorizer
-    validations = (spec?["validations"]?.array ?? []).map { json in
-      let message = json["messageExpression"]?.string ?? ""
+    validations = spec.validations.map { validation in
+      let message = validation.messageExpression
       return Validation(
-        expression: AdmissionExpression(
-          json["expression"]?.string ?? "", scope, resultTypes: [.bool]),
+        expression: AdmissionExpression(validation.expression, scope, resultTypes: [.bool]),
         messageExpression: message.isEmpty
           ? nil : AdmissionExpression(message, messageScope, resultTypes: [.string]),
-        message: json["message"]?.string ?? "", reason: json["reason"]?.string ?? "Invalid")
+        message: validation.message, reason: validation.reason ?? "Invalid")
     }
-    auditAnnotations = (spec?["auditAnnotations"]?.array ?? []).map { json in
+    auditAnnotations = spec.auditAnnotations.map {
       NamedExpression(
-        name: json["key"]?.string ?? "",
-        expression: AdmissionExpression(
-          json["valueExpression"]?.string ?? "", scope, resultTypes: [.string, .null]))
+        name: $0.key,
+        expression: AdmissionExpression($0.valueExpression, scope, resultTypes: [.string, .null]))
     }
     let expressions =
       (variables + auditAnnotations).map(\.expression) + validations.map(\.expression)
@@ -68,13 +67,13 @@ public struct Policy: Sendable {
   }
 
   private static func variables(
-    _ list: [JSONValue], into scope: inout ExpressionScope
+    _ list: [AdmissionregistrationV1.Variable], into scope: inout ExpressionScope
   ) -> [NamedExpression] {
     if !list.isEmpty { scope.declareVariablesObject() }
     var variables: [NamedExpression] = []
-    for json in list {
-      let name = json["name"]?.string ?? ""
-      let expression = AdmissionExpression(json["expression"]?.string ?? "", scope, resultTypes: [])
+    for variable in list {
+      let name = variable.name
+      let expression = AdmissionExpression(variable.expression, scope, resultTypes: [])
       scope.declare(variable: name, expression.expression?.type ?? .dyn, at: variables.count)
       variables.append(NamedExpression(name: name, expression: expression))
     }

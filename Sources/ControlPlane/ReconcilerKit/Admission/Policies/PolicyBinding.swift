@@ -21,16 +21,17 @@ public struct PolicyBinding: Sendable {
   }
 
   init(_ json: JSONObject) {
-    let spec = json["spec"] ?? .null
-    name = json["metadata"]?["name"]?.string ?? ""
-    policyName = spec["policyName"]?.string ?? ""
-    filter = RequestFilter(spec["matchResources"], rulesField: "resourceRules", needsRules: false)
-    actions = spec.strings("validationActions")
-    params = spec["paramRef"]?.object.map { reference in
+    let spec = AdmissionregistrationV1.ValidatingAdmissionPolicyBindingSpec(value: json["spec"])
+    name = json.metadata.name
+    policyName = spec.policyName
+    filter = RequestFilter(
+      spec.matchResources?.value, rulesField: "resourceRules", needsRules: false)
+    actions = spec.validationActions
+    params = spec.paramRef.map { reference in
       ParamReference(
-        name: reference["name"]?.string ?? "", namespace: reference["namespace"]?.string ?? "",
-        selector: LabelSelector(admissionSelector: reference["selector"]),
-        allowsNotFound: reference["parameterNotFoundAction"] == "Allow")
+        name: reference.name, namespace: reference.namespace,
+        selector: LabelSelector(admissionSelector: reference.selector?.value),
+        allowsNotFound: reference.parameterNotFoundAction == "Allow")
     }
   }
 }
