@@ -113,7 +113,7 @@ import Testing
     ]
     for (objects, failure) in rows {
       let result = request(in: try world(objects))
-      let message = result[.failed]?["message"]?.string ?? "none"
+      let message = result[.failed]?.message ?? "none"
       #expect(message.contains(failure ?? "none"))
       #expect(result.certificate.isEmpty == (failure != nil), "\(message)")
     }

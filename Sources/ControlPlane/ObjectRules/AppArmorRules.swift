@@ -4,22 +4,19 @@ import Objects
 
 extension BuiltInAdmission {
   /// Copies a new pod's AppArmor annotations to the containers that have no profile of their own.
-  static func copyAppArmorAnnotations(of pod: inout JSONObject) {
-    guard !pod.appArmorAnnotations.isEmpty, pod["spec"]?["os"]?["name"] != "windows" else { return }
-    let annotations = pod["metadata"]?["annotations"]
-    pod.edit("spec") { spec in
-      let inherited = spec["securityContext"]?["appArmorProfile"]
-      for list in ["initContainers", "containers"] {
-        guard var containers = spec[list]?.array else { continue }
-        for (index, container) in containers.enumerated() {
-          guard container["securityContext"]?["appArmorProfile"] == nil,
-            let profile = AppArmorAnnotation.profile(of: container, in: annotations),
-            profile != inherited, var edited = container.object
-          else { continue }
-          edited.edit("securityContext") { $0["appArmorProfile"] = profile }
-          containers[index] = .object(edited)
-        }
-        spec[list] = .array(containers)
+  static func copyAppArmorAnnotations(of pod: inout CoreV1.Pod) {
+    guard !pod.json.appArmorAnnotations.isEmpty, pod.spec.os?.name != "windows" else { return }
+    let annotations = pod.metadata.annotations.value
+    let inherited = pod.spec.securityContext?.appArmorProfile?.value
+    for list in [\CoreV1.Pod.spec.initContainers, \.spec.containers] {
+      pod.editEach(of: list) { container in
+        var context = container.securityContext ?? .empty
+        guard context.appArmorProfile == nil,
+          let profile = AppArmorAnnotation.profile(of: container.value, in: annotations),
+          profile != inherited
+        else { return }
+        context.appArmorProfile = CoreV1.AppArmorProfile(value: profile)
+        container.securityContext = context
       }
     }
   }
@@ -30,22 +27,19 @@ extension Validator {
   mutating func appArmorAnnotations(of pod: JSONObject) {
     let annotations = pod.appArmorAnnotations
     guard !annotations.isEmpty else { return }
-    var containers: [String: JSONValue] = [:]
-    for list in ["initContainers", "containers"] {
-      for container in pod["spec"]?[list]?.array ?? [] {
-        containers[AppArmorAnnotation.prefix + (container["name"]?.string ?? "")] = container
-      }
+    let spec = CoreV1.Pod(pod).spec
+    var containers: [String: CoreV1.Container] = [:]
+    for container in spec.initContainers + spec.containers {
+      containers[AppArmorAnnotation.prefix + container.name] = container
     }
-    for annotation in annotations {
-      let (field, value) = (
-        "metadata.annotations[\(annotation.name)]", annotation.value.string ?? ""
-      )
-      guard let container = containers[annotation.name] else {
+    for (name, value) in annotations {
+      let field = "metadata.annotations[\(name)]"
+      guard let container = containers[name] else {
         invalid(field, value, "the pod has no container of this name")
         continue
       }
       if let profile = AppArmorAnnotation.profile(value) {
-        if let own = container["securityContext"]?["appArmorProfile"], own != profile {
+        if let own = container.securityContext?.appArmorProfile, own.value != profile {
           forbidden(field, "must match the container's securityContext.appArmorProfile")
         }
       } else if !value.isEmpty {
@@ -57,7 +51,7 @@ extension Validator {
   /// Rejects changes to a pod's AppArmor annotations, because its containers would not follow them.
   mutating func appArmorAnnotations(of pod: JSONObject, replacing old: JSONObject) {
     let changed = (pod.appArmorAnnotations + old.appArmorAnnotations).map(\.name).filter {
-      pod["metadata"]?["annotations"]?[$0] != old["metadata"]?["annotations"]?[$0]
+      pod.metadata.annotations.json[$0] != old.metadata.annotations.json[$0]
     }
     for name in Set(changed).sorted() {
       forbidden("metadata.annotations[\(name)]", "cannot change after the pod is created")
@@ -66,9 +60,7 @@ extension Validator {
 }
 
 extension JSONObject {
-  fileprivate var appArmorAnnotations: [Member] {
-    (self["metadata"]?["annotations"]?.object?.members ?? []).filter {
-      $0.name.hasPrefix(bytes: AppArmorAnnotation.prefix)
-    }
+  fileprivate var appArmorAnnotations: [(name: String, value: String)] {
+    metadata.annotations.entries.filter { $0.name.hasPrefix(bytes: AppArmorAnnotation.prefix) }
   }
 }

@@ -12,7 +12,8 @@ extension KindRules {
     .configMap: KindRules(
       content: { $0.configMap($1) }, update: { $0.configMapUpdate($1, replacing: $2) }),
     .secret: KindRules(
-      defaults: ClusterDefaults.secret, content: { $0.secret($1) },
+      defaults: { ClusterDefaults.applyToSecret(&$0[as: CoreV1.Secret.self]) },
+      content: { $0.secret($1) },
       update: { $0.secretUpdate($1, replacing: $2) }),
     .serviceAccount: KindRules(defaults: ClusterDefaults.serviceAccount),
   ]
@@ -156,8 +157,7 @@ enum ClusterAdmission {
   /// Sets the newest IngressClass that is marked as the default (DefaultIngressClass).
   static func defaultIngressClass(_ ingress: inout JSONObject, in view: ClusterView) -> Rejection? {
     guard let kind = Kind.stored(plural: "ingressclasses"),
-      ingress["spec"]?["ingressClassName"]?.string == nil,
-      ingress["metadata"]?["annotations"]?[Validator.ingressClassKey]?.string == nil
+      IngressClasses.name(in: ingress) == nil
     else { return nil }
     let marked = view.objects(kind).filter {
       $0.meta.annotations["ingressclass.kubernetes.io/is-default-class"] == "true"
@@ -169,17 +169,17 @@ enum ClusterAdmission {
       return left == right ? $0.meta.name > $1.meta.name : left < right
     }
     guard let newest else { return nil }
-    ingress.edit("spec") { $0["ingressClassName"] = .string(newest.meta.name) }
+    ingress[as: NetworkingV1.Ingress.self].spec.ingressClassName = newest.meta.name
     return nil
   }
 
   /// Rejects a second default PriorityClass (plugin Priority).
   static func oneDefaultPriority(_ object: inout JSONObject, in view: ClusterView) -> Rejection? {
-    guard object["globalDefault"]?.bool == true else { return nil }
-    let other = view.objects(.priorityClass).first { $0.json["globalDefault"]?.bool == true }
+    guard SchedulingV1.PriorityClass(object).globalDefault else { return nil }
+    let other = view.objects(.priorityClass).first { SchedulingV1.PriorityClass($0).globalDefault }
     guard let other else { return nil }
     return .forbidden(
-      .priorityClass, name: object["metadata"]?["name"]?.string ?? "",
+      .priorityClass, name: object.metadata.name,
       reason: "PriorityClass \(other.meta.name) is already marked as default. "
         + "Only one default can exist")
   }

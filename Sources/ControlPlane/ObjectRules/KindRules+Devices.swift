@@ -10,14 +10,17 @@ extension KindRules {
       content: { $0.resourceSlice($1) }, update: { $0.resourceSliceUpdate($1, replacing: $2) }),
     .resourceClaim: KindRules(
       defaults: { _ = claimDefaults(&$0) },
-      clusterAdmission: { adminAccess(in: $0["spec"], of: $0, .resourceClaim, $1) },
+      clusterAdmission: {
+        adminAccess(in: ResourceV1.ResourceClaim($0).spec, of: $0, .resourceClaim, $1)
+      },
       newStatus: { $0["status"] = [:] }, content: { $0.claimSpec(of: $1) },
       update: { $0.immutableValue("spec", of: $1, replacing: $2) },
       status: { $0.resourceClaimStatus($1) }),
     .resourceClaimTemplate: KindRules(
       defaults: { Defaults.edit("spec", of: &$0, claimDefaults) },
       clusterAdmission: {
-        adminAccess(in: $0["spec"]?["spec"], of: $0, .resourceClaimTemplate, $1)
+        adminAccess(
+          in: ResourceV1.ResourceClaimTemplate($0).spec.spec, of: $0, .resourceClaimTemplate, $1)
       },
       content: { $0.resourceClaimTemplate($1) },
       update: { $0.immutableValue("spec", of: $1, replacing: $2) }),
@@ -27,27 +30,19 @@ extension KindRules {
 
   /// Sets the defaults of `spec`. Returns whether any was missing.
   private static func claimDefaults(_ holder: inout JSONObject) -> Bool {
-    func fill(_ request: inout JSONObject) {
-      requestDefaults.apply(to: &request)
-      if request["allocationMode"] == "ExactCount", request["count"]?.int64 ?? 0 == 0 {
-        request["count"] = 1
-      }
+    func fill(_ request: inout ResourceV1.DeviceSubRequest) {
+      requestDefaults.apply(to: &request.json)
+      if request.allocationMode == "ExactCount", request.count == 0 { request.count = 1 }
     }
-    var claim = ResourceV1.ResourceClaim(holder)
-    var requests = claim.spec.devices.requests
-    for index in requests.indices {
-      if var exact = requests[index].exactly {
-        fill(&exact.json)
-        requests[index].exactly = exact
+    let before = holder
+    holder[as: ResourceV1.ResourceClaim.self].editEach(of: \.spec.devices.requests) { request in
+      if var exact = request.exactly {
+        fill(&exact.json[as: ResourceV1.DeviceSubRequest.self])
+        request.exactly = exact
       }
-      var options = requests[index].firstAvailable
-      for option in options.indices { fill(&options[option].json) }
-      requests[index].firstAvailable = options
+      request.editEach(of: \.firstAvailable, fill)
     }
-    guard requests != claim.spec.devices.requests else { return false }
-    claim.spec.devices.requests = requests
-    holder = claim.json
-    return true
+    return holder != before
   }
 
   private static let requestDefaults = DefaultsTree(
@@ -75,9 +70,9 @@ extension KindRules {
 
   /// Rejects admin access to devices that other pods use, unless the namespace allows it.
   private static func adminAccess(
-    in spec: JSONValue?, of object: JSONObject, _ kind: Kind, _ view: ClusterView
+    in spec: ResourceV1.ResourceClaimSpec, of object: JSONObject, _ kind: Kind, _ view: ClusterView
   ) -> Rejection? {
-    let requests = ResourceV1.ResourceClaimSpec(value: spec).devices.requests
+    let requests = spec.devices.requests
     let meta = ObjectMeta(of: object)
     guard let index = requests.firstIndex(where: { $0.exactly?.adminAccess == true }),
       view[ObjectKey(.namespace, name: meta.namespace)]?.meta.labels[adminLabel] != "true"

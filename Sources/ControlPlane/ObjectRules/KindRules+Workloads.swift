@@ -52,7 +52,7 @@ extension KindRules {
 
   private static let job = KindRules(
     countsGenerations: true, defaults: Defaults.job,
-    completion: BuiltInAdmission.generateJobSelector,
+    completion: { BuiltInAdmission.generateJobSelector(&$0[as: BatchV1.Job.self]) },
     newStatus: { $0["status"] = .object(JSONObject()) },
     content: { $0.job($1) }, newContent: { $0.newJob($1) },
     update: { $0.jobUpdate($1, replacing: $2) },
@@ -96,10 +96,9 @@ extension KindRules {
     defaults: Defaults.persistentVolume,
     admission: { BuiltInAdmission.addProtectionFinalizer(&$0, by: "kubernetes.io/pv-protection") },
     newStatus: { volume in
-      volume["status"] = [
-        "phase": "Pending",
-        "lastPhaseTransitionTime": volume["metadata"]?["creationTimestamp"] ?? nil,
-      ]
+      volume[as: CoreV1.PersistentVolume.self].status = .init { [volume] in
+        ($0.phase, $0.lastPhaseTransitionTime) = ("Pending", volume.metadata.creationTimestamp)
+      }
     },
     content: { $0.persistentVolume($1) }, update: { $0.volumeUpdate($1, replacing: $2) })
 

@@ -63,9 +63,10 @@ public struct KindRules: Sendable {
   ]
 
   private static let pod = KindRules(
-    countsGenerations: true, defaults: Defaults.pod, admission: BuiltInAdmission.admitNewPod,
-    clusterAdmission: BuiltInAdmission.admitNewPodWithView,
-    newStatus: { $0["status"] = .object(PodDefaults.newStatus(of: $0)) },
+    countsGenerations: true, defaults: Defaults.pod,
+    admission: { BuiltInAdmission.admitNewPod(&$0[as: CoreV1.Pod.self]) },
+    clusterAdmission: { BuiltInAdmission.admitNewPodWithView(&$0[as: CoreV1.Pod.self], $1) },
+    newStatus: { PodDefaults.setInitialStatus(of: &$0[as: CoreV1.Pod.self]) },
     content: { $0.pod($1) },
     newContent: {
       $0.newPod($1)
@@ -97,12 +98,13 @@ public struct KindRules: Sendable {
 
   private static let namespace = KindRules(
     name: NameSyntax.validateLabel, defaults: Defaults.namespaceLabel,
-    admission: BuiltInAdmission.admitNewNamespace,
+    admission: { BuiltInAdmission.admitNewNamespace(&$0[as: CoreV1.Namespace.self]) },
     newStatus: { $0["status"] = ["phase": "Active"] }, newContent: { $0.namespaceFinalizers($1) })
 
   private static let node = KindRules(
-    defaults: { Defaults.edit("spec", of: &$0, Defaults.nodeNetworks) },
-    admission: BuiltInAdmission.admitNewNode, newStatus: Defaults.nodeStatus,
+    defaults: { Defaults.syncPodCIDRs(of: &$0[as: CoreV1.Node.self]) },
+    admission: { BuiltInAdmission.admitNewNode(&$0[as: CoreV1.Node.self]) },
+    newStatus: Defaults.nodeStatus,
     content: { $0.node($1) },
     update: { $0.nodeUpdate($1, replacing: $2) },
     status: {

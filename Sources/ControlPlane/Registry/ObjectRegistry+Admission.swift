@@ -104,10 +104,10 @@ extension ObjectRegistry {
     var request = AdmissionRequest(
       attempt.operation, context.server?.resource ?? Self.resource(attempt.kind, of: named))
     (request.subresource, request.documentKind) = (attempt.subresource, documentKind)
-    let name = named["metadata"]?["name"]?.string ?? ""
+    let name = named.metadata.name
     if context.server?.isDeleteCollection != true { request.name = name }
     request.namespace =
-      attempt.kind == .namespace ? name : named["metadata"]?["namespace"]?.string ?? ""
+      attempt.kind == .namespace ? name : named.metadata.namespace
     request.user = context.user ?? Self.user(of: writer)
     request.options = context.server?.options ?? attempt.options
     request.isDryRun = request.options["dryRun"] != nil

@@ -18,14 +18,14 @@ extension ObjectRegistry {
     var object: JSONObject
     if isReplicable, let replica = context.lastPreparedPod?.replica(for: json) {
       object = replica
-      object.edit("metadata") { $0["uid"] = .string(ObjectNames.uid(&context.random)) }
+      object.metadata.uid = ObjectNames.uid(&context.random)
       try admitNamespace(of: kind, object, in: view, into: &transaction)
     } else {
       object = try prepared(new: json, of: kind, in: view, &context, &transaction)
       if isReplicable { context.lastPreparedPod = PreparedPod(submitted: json, prepared: object) }
     }
     let key = Self.key(of: kind, object)
-    if json["metadata"]?["resourceVersion"]?.string?.isEmpty == false {
+    if !json.metadata.resourceVersion.isEmpty {
       // In Kubernetes the storage layer rejects this, after admission.
       try validate(object, attempt, in: view, admission, notes: &transaction.notes)
       throw .failed("resourceVersion should not be set on objects to be created")
@@ -69,7 +69,7 @@ extension ObjectRegistry {
     } readmit: { patched throws(Rejection) in
       try admit(new: &patched, kind, rules, in: view, &context.random)
     }
-    if (json["metadata"]?["name"]?.string ?? "").isEmpty {
+    if json.metadata.name.isEmpty {
       Self.regenerateName(in: &object, since: sent, kind, in: view, &context.random)
     }
     rules.completion(&object)
@@ -78,7 +78,7 @@ extension ObjectRegistry {
     let apiVersion = context.manager?.apiVersion
     let errors = Validation.errors(inNew: object, of: kind, rules, sentAs: apiVersion)
     guard errors.isEmpty else {
-      throw .invalid(kind, name: object["metadata"]?["name"]?.string ?? "", errors)
+      throw .invalid(kind, name: object.metadata.name, errors)
     }
     return object
   }
@@ -91,17 +91,15 @@ extension ObjectRegistry {
     var object = json
     try setType(of: kind, in: &object)
     try TypeCheck.check(object, of: kind)
-    object.edit("metadata") { meta in
-      if (meta["name"]?.string ?? "").isEmpty,
-        let base = meta["generateName"]?.string, !base.isEmpty
-      {
-        meta["name"] = .string(freeName(kind, base, of: meta, in: view, &context.random))
-      }
-      for name in clearedOnCreate { meta[name] = nil }
-      meta["uid"] = .string(ObjectNames.uid(&context.random))
-      meta["creationTimestamp"] = .string(context.now.rfc3339)
-      meta["generation"] = rules.countsGenerations ? 1 : nil
+    var meta = object.metadata
+    if meta.name.isEmpty, !meta.generateName.isEmpty {
+      meta.name = freeName(kind, for: meta, in: view, &context.random)
     }
+    for name in clearedOnCreate { meta.json[name] = nil }
+    meta.uid = ObjectNames.uid(&context.random)
+    meta.creationTimestamp = context.now
+    meta.generation = rules.countsGenerations ? 1 : 0
+    object.metadata = meta
     return object
   }
 
@@ -114,14 +112,14 @@ extension ObjectRegistry {
   private static func restoreSystemFields(
     ofNew sent: JSONObject, in object: inout JSONObject
   ) throws(Rejection) {
-    let before = sent["metadata"]
-    if let moved = object["metadata"]?["namespace"], moved != "", moved != before?["namespace"] {
+    let (before, namespace) = (sent.metadata, object.metadata.namespace)
+    if !namespace.isEmpty, !namespace.hasBytes(of: before.namespace) {
       throw .badRequest(
         "the namespace of the provided object does not match the namespace sent on the request")
     }
     object.edit("metadata") { meta in
       for name in clearedOnCreate + ["namespace", "uid", "creationTimestamp", "generation"] {
-        meta[name] = before?[name]
+        meta[name] = before.json[name]
       }
     }
   }
@@ -131,12 +129,11 @@ extension ObjectRegistry {
     in object: inout JSONObject, since sent: JSONObject, _ kind: Kind, in view: ClusterView,
     _ random: inout PRNG
   ) {
-    guard let meta = object["metadata"]?.object, let base = meta["generateName"]?.string,
-      !base.isEmpty, base != sent["metadata"]?["generateName"]?.string,
-      meta["name"] == sent["metadata"]?["name"]
+    let (meta, before) = (object.metadata, sent.metadata)
+    guard !meta.generateName.isEmpty, meta.generateName != before.generateName,
+      meta.name == before.name
     else { return }
-    let name = freeName(kind, base, of: meta, in: view, &random)
-    object.edit("metadata") { $0["name"] = .string(name) }
+    object.metadata.name = freeName(kind, for: meta, in: view, &random)
   }
 
   private static func setDefaults(ofNew object: inout JSONObject, _ kind: Kind, _ rules: KindRules)
@@ -152,7 +149,8 @@ extension ObjectRegistry {
     _ random: inout PRNG
   ) throws(Rejection) {
     if kind == .pod, hasServiceAccounts,
-      let rejection = ServiceAccountAdmission.newPod(&object, in: view, &random)
+      let rejection = ServiceAccountAdmission.newPod(
+        &object[as: CoreV1.Pod.self], in: view, &random)
     {
       throw rejection
     }
@@ -168,7 +166,7 @@ extension ObjectRegistry {
   ) throws(Rejection) {
     guard kind.isNamespaced, old == nil || QuotaAdmission.chargesUpdates(of: kind) else { return }
     if let old, object["spec"] == old["spec"] { return }
-    let name = object["metadata"]?["name"]?.string ?? ""
+    let name = object.metadata.name
     if let reason = LimitRanges.violation(about: object, of: kind, in: view) {
       throw .forbidden(kind, name: name, reason: reason)
     }
@@ -186,15 +184,14 @@ extension ObjectRegistry {
 
   /// Returns a generated name that is not in the view, or the last attempt if all are in use.
   private static func freeName(
-    _ kind: Kind, _ base: String, of meta: JSONObject, in view: ClusterView,
-    _ random: inout PRNG
+    _ kind: Kind, for meta: MetaV1.ObjectMeta, in view: ClusterView, _ random: inout PRNG
   ) -> String {
-    let namespace = kind.isNamespaced ? meta["namespace"]?.string ?? "" : ""
-    var name = ObjectNames.generated(base, &random)
+    let namespace = kind.isNamespaced ? meta.namespace : ""
+    var name = ObjectNames.generated(meta.generateName, &random)
     guard kind.isNamespaced != namespace.isEmpty else { return name }
     for _ in 1..<nameAttemptsMax
     where view[ObjectKey(kind, namespace: namespace, name: name)] != nil {
-      name = ObjectNames.generated(base, &random)
+      name = ObjectNames.generated(meta.generateName, &random)
     }
     return name
   }
@@ -222,25 +219,23 @@ extension ObjectRegistry {
     of kind: Kind, _ object: JSONObject, in view: ClusterView,
     into transaction: inout ObjectTransaction
   ) throws(Rejection) {
-    guard kind.isNamespaced, let name = object["metadata"]?["namespace"]?.string, !name.isEmpty
-    else { return }
+    let name = object.metadata.namespace
+    guard kind.isNamespaced, !name.isEmpty else { return }
     guard let namespace = view[ObjectKey(.namespace, name: name)] else {
       throw .notFound(.namespace, name: name)
     }
     guard !Self.isTerminating(namespace) else {
-      throw .namespaceTerminating(
-        kind, name: object["metadata"]?["name"]?.string ?? "", namespace: name)
+      throw .namespaceTerminating(kind, name: object.metadata.name, namespace: name)
     }
     transaction.addCompare(namespace.key, modRevision: namespace.modRevision)
   }
 
   static func isTerminating(_ namespace: StoredObject) -> Bool {
-    namespace.meta.isBeingDeleted
-      || namespace.json["status"]?["phase"]?.string == "Terminating"
+    namespace.meta.isBeingDeleted || CoreV1.Namespace(namespace).status.phase == "Terminating"
   }
 
   private static func key(of kind: Kind, _ object: JSONObject) -> ObjectKey {
-    let meta = AnyKind.Object(object).metadata
+    let meta = object.metadata
     return ObjectKey(kind, namespace: kind.isNamespaced ? meta.namespace : "", name: meta.name)
   }
 }

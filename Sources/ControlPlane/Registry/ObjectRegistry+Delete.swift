@@ -30,22 +30,17 @@ extension ObjectRegistry {
     let remainingFinalizers = Self.finalizers(of: old, options).filter {
       $0 != options.finalizerToRemove
     }
-    object.edit("metadata") { meta in
-      if remainingFinalizers != old.meta.finalizers {
-        meta["finalizers"] = remainingFinalizers.isEmpty ? nil : .strings(remainingFinalizers)
-      }
+    if remainingFinalizers != old.meta.finalizers {
+      object.metadata.finalizers = remainingFinalizers
     }
-    if key.kind == .namespace {
-      object.edit("status") { $0["phase"] = "Terminating" }
-    }
+    if key.kind == .namespace { object[as: CoreV1.Namespace.self].status.phase = "Terminating" }
     if key.kind == .customResourceDefinition, !old.meta.isBeingDeleted {
       CRDLifecycle.markDeletion(of: &object, at: context.now)
     }
-    let remainingGrace = object["metadata"]?["deletionGracePeriodSeconds"]?.int64 ?? 0
-    var isRetained =
-      object["metadata"]?["finalizers"]?.array?.isEmpty == false || remainingGrace > 0
+    let remainingGrace = object.metadata.deletionGracePeriodSeconds ?? 0
+    var isRetained = !object.metadata.finalizers.isEmpty || remainingGrace > 0
     if key.kind == .namespace {
-      isRetained = isRetained || !(object["spec"]?["finalizers"]?.array ?? []).isEmpty
+      isRetained = isRetained || !CoreV1.Namespace(object).spec.finalizers.isEmpty
     }
     if plantedBug.is(.droppedFinalizer) { isRetained = remainingGrace > 0 }
     let isNoOp = isRetained && object == old.json
@@ -72,27 +67,19 @@ extension ObjectRegistry {
   ) {
     let requested = graceSeconds(of: old, options)
     guard let deletion = old.meta.deletionTime else {
-      object.edit("metadata") { meta in
-        meta["deletionTimestamp"] = .string(now.adding(seconds: requested).rfc3339)
-        // Kubernetes has separate code for these two kinds, which sets only the timestamp.
-        if [.namespace, .customResourceDefinition].contains(old.objectKey?.kind) { return }
-        meta["deletionGracePeriodSeconds"] = .number(requested)
-        if old.meta.generation > 0 {
-          let next = old.meta.generation.addingReportingOverflow(1).partialValue
-          meta["generation"] = .number(next)
-        }
-      }
+      object.metadata.deletionTimestamp = now.adding(seconds: requested)
+      // Kubernetes has separate code for these two kinds, which sets only the timestamp.
+      if [.namespace, .customResourceDefinition].contains(old.objectKey?.kind) { return }
+      object.metadata.deletionGracePeriodSeconds = requested
+      if old.meta.generation > 0 { object.metadata.generation = old.meta.generation &+ 1 }
       return
     }
     let before = min(max(old.meta.deletionGraceSeconds ?? 0, 0), graceSecondsMax)
     // Without an explicit grace period, that of the first DELETE remains.
     let isForced = options.gracePeriodSeconds != nil || requested == 0
     guard isForced, requested < before else { return }
-    let earlier = deletion.adding(seconds: -before).adding(seconds: requested)
-    object.edit("metadata") { meta in
-      meta["deletionTimestamp"] = .string(earlier.rfc3339)
-      meta["deletionGracePeriodSeconds"] = .number(requested)
-    }
+    object.metadata.deletionTimestamp = deletion.adding(seconds: -before).adding(seconds: requested)
+    object.metadata.deletionGracePeriodSeconds = requested
   }
 
   /// Returns the grace period. Only pods have one, and only while they are bound and not terminal
@@ -101,7 +88,7 @@ extension ObjectRegistry {
     guard old.objectKey?.kind == .pod, let pod = old.pod, !pod.node.isEmpty, !pod.isTerminal
     else { return 0 }
     let requested =
-      options.gracePeriodSeconds ?? old.json["spec"]?["terminationGracePeriodSeconds"]?.int64 ?? 30
+      options.gracePeriodSeconds ?? CoreV1.Pod(old).spec.terminationGracePeriodSeconds ?? 30
     // A negative grace period means the shortest one, as in Kubernetes.
     return requested < 0 ? 1 : min(requested, graceSecondsMax)
   }

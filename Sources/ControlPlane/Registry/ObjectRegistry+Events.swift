@@ -71,9 +71,9 @@ extension PlannedEvent {
       !ObjectRegistry.isTerminating(namespace)
     else { return false }
     let text = ObjectRegistry.truncated(message)
-    return !view.events(about: key.name, in: name).lazy.map(\.json).contains {
-      $0["involvedObject"]?["uid"]?.string == regarding.meta.uid && $0["reason"]?.string == reason
-        && (ignoringMessage || $0["message"]?.string == text)
+    return !view.events(about: key.name, in: name).lazy.map { CoreV1.Event($0) }.contains {
+      $0.involvedObject.uid == regarding.meta.uid && $0.reason == reason
+        && (ignoringMessage || $0.message == text)
     }
   }
 }

@@ -32,8 +32,7 @@ extension ObjectRegistry {
       return try validate(object, attempt, in: view, admission, notes: &transaction.notes)
     }
     if key.kind == .pod, object["spec"] != current["spec"] {
-      let next = old.meta.generation.addingReportingOverflow(1).partialValue
-      object.edit("metadata") { $0["generation"] = .number(next) }
+      object.metadata.generation = old.meta.generation &+ 1
     }
     let errors = Validation.errors(
       in: object, replacing: current, of: key.kind, KindRules[key.kind], through: subresource)

@@ -106,7 +106,7 @@ extension ObjectRegistry {
       || objectKey(of: old).kind == .deployment
         && userAnnotations(of: object) != userAnnotations(of: before)
       || objectKey(of: old).kind == .endpointSlice
-        && object["metadata"]?["labels"] != before["metadata"]?["labels"]
+        && object.metadata.labels != before.metadata.labels
     let generation = old.meta.generation.addingReportingOverflow(changed ? 1 : 0).partialValue
     object.edit("metadata") { $0["generation"] = .number(generation) }
     return object
@@ -116,7 +116,7 @@ extension ObjectRegistry {
   /// generation because they are copied to its ReplicaSets.
   private static func userAnnotations(of object: JSONObject) -> JSONObject {
     JSONObject(
-      distinct: (object["metadata"]?["annotations"]?.object?.members ?? []).filter {
+      distinct: object.metadata.annotations.json.members.filter {
         !$0.name.hasPrefix(bytes: "deployment.kubernetes.io/")
           && !$0.name.contains(bytes: "keelson.dev/")
       })
@@ -192,9 +192,10 @@ extension ObjectRegistry {
     precondition(key.kind == .pod && !targetNode.isEmpty, "pods are bound to nodes")
     let node = try admitBinding(
       of: pod, to: targetNode, in: view, context.admission, &transaction.notes)
-    if let bound = pod.pod?.node, !bound.isEmpty {
+    if let assigned = pod.pod?.node, !assigned.isEmpty {
       throw .conflict(
-        .binding, name: key.name, reason: "pod \(key.name) is already assigned to node \"\(bound)\""
+        .binding, name: key.name,
+        reason: "pod \(key.name) is already assigned to node \"\(assigned)\""
       )
     }
     guard !pod.meta.isBeingDeleted else {
@@ -202,29 +203,25 @@ extension ObjectRegistry {
         .binding, name: key.name,
         reason: "pod \(key.name) is being deleted, cannot be assigned to a host")
     }
-    guard (pod.json["spec"]?["schedulingGates"]?.array ?? []).isEmpty else {
+    var bound = CoreV1.Pod(pod)
+    guard bound.spec.schedulingGates.isEmpty else {
       throw .conflict(
         .binding, name: key.name, reason: "pod \(key.name) has non-empty .spec.schedulingGates")
     }
-    var object = pod.json
-    object.edit("spec") { $0["nodeName"] = .string(node) }
+    bound.spec.nodeName = node
     let labels = view[ObjectKey(.node, name: node)]?.meta.labels ?? [:]
     for name in ["topology.kubernetes.io/region", "topology.kubernetes.io/zone"] {
-      guard let value = labels[name] else { continue }
-      object.edit("metadata") { $0.edit("labels") { $0[name] = .string(value) } }
+      if let value = labels[name] { bound.metadata.labels[name] = value }
     }
-    object.edit("status") { status in
-      var conditions = status["conditions"]?.array ?? []
-      conditions.removeAll { $0["type"]?.string == "PodScheduled" }
-      conditions.append([
-        "type": "PodScheduled", "status": "True", "lastProbeTime": nil,
-        "lastTransitionTime": .string(context.now.rfc3339),
-      ])
-      status["conditions"] = .array(conditions)
-      status["nominatedNodeName"] = nil
-    }
+    var scheduled = Condition(value: [
+      "type": "PodScheduled", "status": "True", "lastProbeTime": nil,
+    ])
+    scheduled.lastTransitionTime = context.now
+    bound.status.conditions =
+      bound.status.conditions.filter { $0.type != scheduled.type } + [scheduled]
+    bound.status.nominatedNodeName = ""
     transaction.addCompare(pod.key, modRevision: pod.modRevision)
-    transaction.put(key, object)
+    transaction.put(key, bound.json)
   }
 
   static func objectKey(of object: StoredObject) -> ObjectKey {
@@ -236,24 +233,24 @@ extension ObjectRegistry {
   static func checkIdentity(
     of json: JSONObject, replacing old: StoredObject, _ key: ObjectKey
   ) throws(Rejection) {
-    let meta = json["metadata"]
-    if let name = meta?["name"]?.string, name != key.name {
+    let meta = json.metadata
+    // An empty name or namespace is a mismatch, but a missing one is not.
+    if let name = meta.json["name"]?.string, name != key.name {
       throw .badRequest(
         "the name of the object (\(name)) does not match the name on the URL (\(key.name))")
     }
-    if let namespace = meta?["namespace"]?.string, namespace != key.namespace {
+    if let namespace = meta.json["namespace"]?.string, namespace != key.namespace {
       throw .badRequest(
         "the namespace of the provided object does not match the namespace sent on the request")
     }
-    if let uid = meta?["uid"]?.string, !uid.isEmpty, uid != old.meta.uid {
+    if !meta.uid.isEmpty, meta.uid != old.meta.uid {
       let error = FieldError(
-        path: "metadata.uid", type: .invalid, value: "\"\(uid)\"", detail: "field is immutable")
+        path: "metadata.uid", type: .invalid, value: "\"\(meta.uid)\"", detail: "field is immutable"
+      )
       // Kubernetes reports this error twice: from the registry and from the kind's validation.
       throw .invalid(key.kind, name: key.name, [error, error])
     }
-    if let version = meta?["resourceVersion"]?.string, !version.isEmpty,
-      version != String(old.modRevision)
-    {
+    if !meta.resourceVersion.isEmpty, meta.resourceVersion != String(old.modRevision) {
       throw .conflict(key.kind, name: key.name, reason: Rejection.modifiedMessage)
     }
   }
@@ -261,13 +258,13 @@ extension ObjectRegistry {
   /// Restores the metadata that no update can change. For example, a PATCH of `deletionTimestamp`
   /// is ignored.
   private static func restoreSystemFields(of old: JSONObject, in object: inout JSONObject) {
-    let before = old["metadata"]
+    let before = old.metadata
     object.edit("metadata") { meta in
       for name in [
         "name", "namespace", "uid", "creationTimestamp", "generation", "deletionTimestamp",
         "deletionGracePeriodSeconds",
       ] {
-        meta[name] = before?[name]
+        meta[name] = before.json[name]
       }
       for name in ["resourceVersion", "selfLink"] { meta[name] = nil }
     }
@@ -278,18 +275,17 @@ extension ObjectRegistry {
   private static func restoreReadOnlyFields(
     of old: JSONObject, _ kind: Kind, in object: inout JSONObject
   ) {
-    guard kind == .namespace, old["metadata"]?["deletionTimestamp"]?.string == nil else { return }
+    guard kind == .namespace, old.metadata.deletionTimestamp == nil else { return }
     object["spec"] = old["spec"]
   }
 
   /// Whether the object is terminating, and has neither a grace period nor finalizers left.
   static func isReadyForRemoval(_ object: JSONObject, _ kind: Kind) -> Bool {
-    let meta = object["metadata"]
-    guard meta?["deletionTimestamp"]?.string != nil,
-      (meta?["deletionGracePeriodSeconds"]?.int64 ?? 0) <= 0,
-      (meta?["finalizers"]?.array ?? []).isEmpty
+    let meta = object.metadata
+    guard meta.deletionTimestamp != nil, meta.deletionGracePeriodSeconds ?? 0 <= 0,
+      meta.finalizers.isEmpty
     else { return false }
-    return kind != .namespace || (object["spec"]?["finalizers"]?.array ?? []).isEmpty
+    return kind != .namespace || CoreV1.Namespace(object).spec.finalizers.isEmpty
   }
 }
 

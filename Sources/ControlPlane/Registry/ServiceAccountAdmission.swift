@@ -14,35 +14,27 @@ enum ServiceAccountAdmission {
   private static let fileMode: Int64 = 0o644
 
   static func newPod(
-    _ pod: inout JSONObject, in view: ClusterView, _ random: inout PRNG
+    _ pod: inout CoreV1.Pod, in view: ClusterView, _ random: inout PRNG
   ) -> Rejection? {
-    let meta = pod["metadata"]
-    guard meta?["annotations"]?["kubernetes.io/config.mirror"] == nil else { return nil }
-    let given = pod["spec"]?["serviceAccountName"]?.string ?? ""
+    let meta = pod.metadata
+    guard meta.annotations["kubernetes.io/config.mirror"] == nil else { return nil }
+    let given = pod.spec.serviceAccountName
     let name = given.isEmpty ? "default" : given
-    let namespace = meta?["namespace"]?.string ?? ""
-    let key = ObjectKey(.serviceAccount, namespace: namespace, name: name)
-    guard let account = view[key] else {
+    let key = ObjectKey(.serviceAccount, namespace: meta.namespace, name: name)
+    guard let account = view[key].map({ CoreV1.ServiceAccount($0) }) else {
       return .forbidden(
-        .pod, name: meta?["name"]?.string ?? "",
-        reason: "error looking up service account \(namespace)/\(name): "
+        .pod, name: meta.name,
+        reason: "error looking up service account \(meta.namespace)/\(name): "
           + "serviceaccount \"\(name)\" not found")
     }
-    let controller = meta?["ownerReferences"]?.array?.first { $0["controller"] == true }
-    pod.edit("spec") { spec in
-      spec["serviceAccountName"] = .string(name)
-      spec["serviceAccount"] = .string(name)
-      if spec["automountServiceAccountToken"]?.bool
-        ?? account.json["automountServiceAccountToken"]?.bool ?? true
-      {
-        mountToken(in: &spec, controller: controller?["uid"]?.string, &random)
-      }
-      if (spec["imagePullSecrets"]?.array ?? []).isEmpty,
-        let secrets = account.json["imagePullSecrets"]?.array, !secrets.isEmpty
-      {
-        spec["imagePullSecrets"] = .array(secrets)
-      }
+    var spec = pod.spec
+    (spec.serviceAccountName, spec.serviceAccount) = (name, name)
+    if spec.automountServiceAccountToken ?? account.automountServiceAccountToken ?? true {
+      let controller = meta.ownerReferences.first { $0.controller == true }
+      mountToken(in: &spec, controller: controller?.uid, &random)
     }
+    if spec.imagePullSecrets.isEmpty { spec.imagePullSecrets = account.imagePullSecrets }
+    pod.spec = spec
     return nil
   }
 
@@ -51,19 +43,22 @@ enum ServiceAccountAdmission {
   static func checkSecrets(
     of pod: JSONObject, replacing old: JSONObject?, in view: ClusterView
   ) throws(Rejection) {
-    let meta = pod["metadata"]
+    let (meta, given) = (pod.metadata, CoreV1.Pod(pod).spec.serviceAccountName)
     // A pod that claims to be a mirror pod gets no default account.
-    let name = pod["spec"]?["serviceAccountName"]?.string ?? "default"
-    guard let key = PodSources.key(.serviceAccount, name, in: meta?["namespace"]?.string ?? ""),
+    let name = given.isEmpty ? "default" : given
+    guard let key = PodSources.key(.serviceAccount, name, in: meta.namespace),
       let account = view[key], let enforced = account.meta.annotations[enforceAnnotation],
       ["1", "t", "true"].contains(enforced.lowercased())
     else { return }
-    for (list, secrets) in [("secrets", mountedSecrets), ("imagePullSecrets", pullSecrets)] {
-      let allowed = (account.json[list]?.array ?? []).compactMap { $0["name"]?.string }
+    let listed = CoreV1.ServiceAccount(account)
+    for (list, allowed, secrets) in [
+      ("secrets", listed.secrets.map(\.name), mountedSecrets),
+      ("imagePullSecrets", listed.imagePullSecrets.map(\.name), pullSecrets),
+    ] {
       let added = secrets(pod).subtracting(old.map(secrets) ?? [])
       guard let secret = added.subtracting(allowed).min() else { continue }
       throw .forbidden(
-        .pod, name: meta?["name"]?.string ?? "",
+        .pod, name: meta.name,
         reason: "secret \"\(secret)\" is not allowed because service account \(name) has the "
           + "annotation \(enforceAnnotation) and does not list it in \(list)")
     }
@@ -71,21 +66,20 @@ enum ServiceAccountAdmission {
 
   /// The Secrets that a pod's containers can read.
   private static func mountedSecrets(of pod: JSONObject) -> Set<String> {
-    var pod = pod
-    pod.edit("spec") { $0["imagePullSecrets"] = nil }
-    return PodReferences(of: CoreV1.Pod(pod)).secrets
+    var pod = CoreV1.Pod(pod)
+    pod.spec.imagePullSecrets = []
+    return PodReferences(of: pod).secrets
   }
 
   private static func pullSecrets(of pod: JSONObject) -> Set<String> {
-    Set((pod["spec"]?["imagePullSecrets"]?.array ?? []).compactMap { $0["name"]?.string })
+    Set(CoreV1.Pod(pod).spec.imagePullSecrets.map(\.name).filter { !$0.isEmpty })
   }
 
   /// Mounts the token in every container that has no other volume at the token's path.
   private static func mountToken(
-    in spec: inout JSONObject, controller: String?, _ random: inout PRNG
+    in spec: inout CoreV1.PodSpec, controller: String?, _ random: inout PRNG
   ) {
-    let volumes = spec["volumes"]?.array ?? []
-    let existing = volumes.compactMap { $0["name"]?.string }.first { $0.hasPrefix(volumePrefix) }
+    let existing = spec.volumes.map(\.name).first { $0.hasPrefix(volumePrefix) }
     var name = existing ?? ObjectNames.generated(volumePrefix, &random)
     if existing == nil, let controller {
       // With the same name, the pods of a controller have identical containers, which caches can
@@ -94,25 +88,20 @@ enum ServiceAccountAdmission {
       name = ObjectNames.generated(volumePrefix, &seeded)
     }
     var isMounted = false
-    for list in ["initContainers", "containers"] {
-      guard var containers = spec[list]?.array else { continue }
-      for index in containers.indices {
-        guard var container = containers[index].object else { continue }
-        let mounts = container["volumeMounts"]?.array ?? []
-        guard !mounts.contains(where: { $0["mountPath"]?.string == mountPath }) else { continue }
-        container["volumeMounts"] = .array(
-          mounts + [
-            ["name": .string(name), "readOnly": true, "mountPath": .string(mountPath)]
-          ])
-        containers[index] = .object(container)
+    let mount = CoreV1.VolumeMount {
+      ($0.name, $0.readOnly, $0.mountPath) = (name, true, mountPath)
+    }
+    for list in [\CoreV1.PodSpec.initContainers, \.containers] {
+      spec.editEach(of: list) { container in
+        guard !container.volumeMounts.contains(where: { $0.mountPath == mountPath }) else { return }
+        container.volumeMounts.append(mount)
         isMounted = true
       }
-      spec[list] = .array(containers)
     }
-    if isMounted, existing == nil { spec["volumes"] = .array(volumes + [volume(name)]) }
+    if isMounted, existing == nil { spec.volumes.append(CoreV1.Volume(value: tokenVolume(name))) }
   }
 
-  private static func volume(_ name: String) -> JSONValue {
+  private static func tokenVolume(_ name: String) -> JSONValue {
     let token: JSONValue = ["expirationSeconds": .number(tokenSeconds), "path": "token"]
     let certificates: JSONValue = [
       "name": .string(PodSources.rootCertificates), "items": [["key": "ca.crt", "path": "ca.crt"]],
@@ -142,7 +131,7 @@ extension ObjectRegistry {
   ) -> ObjectKey? {
     guard hasServiceAccounts, kind == .pod, view[ObjectKey(.namespace, name: namespace)] != nil
     else { return nil }
-    let given = object["spec"]?["serviceAccountName"]?.string ?? ""
+    let given = CoreV1.Pod(object).spec.serviceAccountName
     guard given.isEmpty || given == "default" else { return nil }
     let key = ObjectKey(.serviceAccount, namespace: namespace, name: "default")
     return view[key] == nil ? key : nil

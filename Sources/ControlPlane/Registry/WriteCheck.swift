@@ -43,7 +43,7 @@ public enum WriteCheck {
         throw .invalid(written.key.kind, name: written.key.name.truncated(), [error])
       }
       try checkCounters(of: written.json, at: written.key, in: view)
-      guard written.json["metadata"]?["deletionTimestamp"]?.string == nil else { continue }
+      guard written.json.metadata.deletionTimestamp == nil else { continue }
       for write in transaction.writes where write.key == key {
         switch write {
         case .put(_, let value), .putEvent(_, let value):

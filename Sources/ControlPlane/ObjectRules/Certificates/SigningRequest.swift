@@ -1,11 +1,11 @@
 public import Base
 public import JSON
-import Objects
+public import Objects
 
 /// A CertificateSigningRequest: its spec, conditions and certificate.
 public struct SigningRequest: Sendable {
-  public let spec: JSONValue
-  public let conditions: [JSONValue]
+  public let spec: CertificatesV1.CertificateSigningRequestSpec
+  public let conditions: [Condition]
   /// The issued certificate as Base64-encoded PEM, or empty if there is none.
   public let certificate: String
 
@@ -24,24 +24,24 @@ public struct SigningRequest: Sendable {
   }
 
   public init(_ object: JSONObject) {
-    spec = object["spec"] ?? [:]
-    conditions = object["status"]?["conditions"]?.array ?? []
-    certificate = object["status"]?["certificate"]?.string ?? ""
+    let request = CertificatesV1.CertificateSigningRequest(object)
+    (spec, conditions) = (request.spec, request.status.conditions)
+    certificate = request.status.certificate
   }
 
-  public var signerName: String { spec["signerName"]?.string ?? "" }
+  public var signerName: String { spec.signerName }
   /// Nil for an external signer.
   public var signer: Signer? { Signer(rawValue: signerName) }
-  public var usages: [String] { (spec["usages"]?.array ?? []).compactMap(\.string) }
+  public var usages: [String] { spec.usages }
 
   /// Parses `spec.request`. Returns nil if it is malformed.
   public func names() -> RequestedNames? {
-    spec["request"]?.string.flatMap(Base64.decode).flatMap(RequestedNames.init(pem:))
+    Base64.decode(spec.request).flatMap(RequestedNames.init(pem:))
   }
 
   /// The true condition for a decision, or nil if there is none.
-  public subscript(decision: Decision) -> JSONValue? {
-    conditions.first { $0["type"]?.string == decision.rawValue && $0["status"] == "True" }
+  public subscript(decision: Decision) -> Condition? {
+    conditions.first { $0.type == decision.rawValue && $0.status == "True" }
   }
 }
 
@@ -49,27 +49,25 @@ extension SigningRequest {
   /// Preserves the approval and denial conditions of `old`, because permission to write the status
   /// does not include approval.
   public static func preserveApproval(of old: JSONObject, in object: inout JSONObject) {
-    func isApproval(_ condition: JSONValue) -> Bool {
-      [.approved, .denied].contains(Decision(rawValue: condition["type"]?.string ?? ""))
+    func isApproval(_ condition: Condition) -> Bool {
+      [.approved, .denied].contains(Decision(rawValue: condition.type))
     }
     let (preserved, sent) = (Self(old).conditions.filter(isApproval), Self(object).conditions)
     guard sent.filter(isApproval) != preserved else { return }
-    object.edit("status") { $0["conditions"] = .array(preserved + sent.filter { !isApproval($0) }) }
+    object[as: AnyKind.Object.self].status.conditions = preserved + sent.filter { !isApproval($0) }
   }
 
   /// Fills in missing condition timestamps, which the cleanup of old requests relies on.
   public static func fillConditionTimes(
     of object: inout JSONObject, after old: JSONObject, at now: WallTime
   ) {
-    let former = Dictionary(grouping: Self(old).conditions) { [$0["type"], $0["status"]] }
-    let dated = Self(object).conditions.map { condition -> JSONValue in
-      guard var new = condition.object else { return condition }
-      let same = former[[new["type"], new["status"]]]?.first
-      for field in ["lastUpdateTime", "lastTransitionTime"] where new[field]?.string == nil {
-        new[field] = .string(same?[field]?.string ?? now.rfc3339)
+    let former = Dictionary(grouping: Self(old).conditions) { [$0.type, $0.status] }
+    object[as: AnyKind.Object.self].editEach(of: \.status.conditions) { condition in
+      let same = former[[condition.type, condition.status]]?.first
+      for field in ["lastUpdateTime", "lastTransitionTime"]
+      where condition.json[field]?.string == nil {
+        condition.json[field] = .string(same?.json[field]?.string ?? now.rfc3339)
       }
-      return .object(new)
     }
-    if !dated.isEmpty { object.edit("status") { $0["conditions"] = .array(dated) } }
   }
 }

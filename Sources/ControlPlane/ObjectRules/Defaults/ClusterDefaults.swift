@@ -5,87 +5,60 @@ import Objects
 /// Defaults that depend on other fields, for the kinds without their own defaults type.
 enum ClusterDefaults {
   /// Merges `stringData` into `data`. `stringData` is write-only.
-  static func secret(_ object: inout JSONObject) {
-    DefaultRows.secret.apply(to: &object)
-    guard let texts = object["stringData"] else { return }
-    object["stringData"] = nil
-    guard let members = texts.object?.members, !members.isEmpty else { return }
-    object.edit("data") { data in
-      for member in members {
-        data[member.name] = .string(Base64.encode(Bytes(member.value.string ?? "")))
-      }
-    }
+  static func applyToSecret(_ secret: inout CoreV1.Secret) {
+    DefaultRows.secret.apply(to: &secret.json)
+    guard secret.json.contains("stringData") else { return }
+    var data = secret.data
+    for (name, text) in secret.stringData.entries { data[name] = Base64.encode(Bytes(text)) }
+    secret.stringData = .empty
+    secret.data = data
   }
 
   static func endpointSlice(_ object: inout JSONObject) {
     DefaultRows.endpointSlice.apply(to: &object)
     for field in ["endpoints", "ports"] where object[field] == [] { object[field] = .null }
-    guard let endpoints = object["endpoints"]?.array,
-      endpoints.contains(where: { $0["deprecatedTopology"] != nil })
-    else { return }
-    object["endpoints"] = .array(
-      endpoints.map { $0.object.map { .object($0.without("deprecatedTopology")) } ?? $0 })
+    object[as: DiscoveryV1.EndpointSlice.self].editEach(of: \.endpoints) {
+      if $0.json.contains("deprecatedTopology") { $0.deprecatedTopology = .empty }
+    }
   }
 
   /// Keeps only the names of the secrets, because the other fields of a reference have no effect.
   static func serviceAccount(_ object: inout JSONObject) {
-    guard let secrets = object["secrets"]?.array else { return }
-    object["secrets"] = .array(secrets.map { $0["name"].map { ["name": $0] } ?? [:] })
+    object[as: CoreV1.ServiceAccount.self].editEach(of: \.secrets) { secret in
+      secret = CoreV1.ObjectReference { [name = secret.name] in $0.name = name }
+    }
   }
 
   static func networkPolicy(_ object: inout JSONObject) {
     DefaultRows.networkPolicy.apply(to: &object)
-    Defaults.edit("spec", of: &object) { spec in
-      guard (spec["policyTypes"]?.array ?? []).isEmpty else { return false }
-      let bindsEgress = spec["egress"]?.array?.isEmpty == false
-      spec["policyTypes"] = .strings(bindsEgress ? ["Ingress", "Egress"] : ["Ingress"])
-      return true
-    }
+    var policy = NetworkingV1.NetworkPolicy(object)
+    guard policy.spec.policyTypes.isEmpty else { return }
+    policy.spec.policyTypes = policy.spec.egress.isEmpty ? ["Ingress"] : ["Ingress", "Egress"]
+    object = policy.json
   }
 
   static func roleBinding(_ object: inout JSONObject) {
     DefaultRows.roleBinding.apply(to: &object)
-    guard case .array(let subjects)? = object["subjects"] else { return }
-    var changed = subjects
-    for (position, subject) in subjects.enumerated() {
-      guard let kind = subject["kind"]?.string, kind == "User" || kind == "Group",
-        (subject["apiGroup"]?.string ?? "").isEmpty, var edited = subject.object
-      else { continue }
-      edited["apiGroup"] = "rbac.authorization.k8s.io"
-      changed[position] = .object(edited)
+    object[as: RBACV1.ClusterRoleBinding.self].editEach(of: \.subjects) { subject in
+      guard ["User", "Group"].contains(subject.kind), subject.apiGroup.isEmpty else { return }
+      subject.apiGroup = "rbac.authorization.k8s.io"
     }
-    if changed != subjects { object["subjects"] = .array(changed) }
   }
 
   /// SetDefaults_LimitRangeItem.
   static func limitRange(_ object: inout JSONObject) {
-    Defaults.edit("spec", of: &object) { spec in
-      guard case .array(let limits)? = spec["limits"] else { return false }
-      let changed = limits.map { limit -> JSONValue in
-        guard var item = limit.object else { return limit }
-        for field in ["max", "min", "default", "defaultRequest", "maxLimitRequestRatio"] {
-          Defaults.edit(field, of: &item, Quantities.canonicalize)
-        }
-        if item["type"] == "Container" {
-          fill("default", from: "max", in: &item)
-          fill("defaultRequest", from: "default", in: &item)
-          fill("defaultRequest", from: "min", in: &item)
-        }
-        return .object(item)
+    object[as: CoreV1.LimitRange.self].editEach(of: \.spec.limits) { item in
+      for field in ["max", "min", "default", "defaultRequest", "maxLimitRequestRatio"] {
+        Defaults.edit(field, of: &item.json, Quantities.canonicalize)
       }
-      guard changed != limits else { return false }
-      spec["limits"] = .array(changed)
-      return true
-    }
-  }
-
-  private static func fill(_ field: String, from source: String, in item: inout JSONObject) {
-    guard let amounts = item[source]?.object, !amounts.isEmpty else { return }
-    let present = item[field]?.object ?? JSONObject()
-    let missing = amounts.members.filter { present[$0.name] == nil }
-    guard !missing.isEmpty else { return }
-    item.edit(field) { target in
-      for member in missing { target[member.name] = member.value }
+      guard item.type == "Container" else { return }
+      for (target, source) in [
+        (\CoreV1.LimitRangeItem.default, \CoreV1.LimitRangeItem.max), (\.defaultRequest, \.default),
+        (\.defaultRequest, \.min),
+      ] {
+        let amounts = item[keyPath: source]
+        if !amounts.isEmpty { item[keyPath: target].addMissing(from: amounts) }
+      }
     }
   }
 
@@ -139,19 +112,15 @@ enum ClusterDefaults {
 
   /// An APIService without a Service is local and always available.
   static func apiServiceStatus(_ object: inout JSONObject) {
-    guard object["spec"]?["service"]?.object == nil else {
-      object["status"] = .object(JSONObject())
-      return
+    var service = APIRegistrationV1.APIService(object)
+    service.status = .empty
+    if service.spec.service == nil {
+      var available = Condition { ($0.type, $0.status) = ("Available", "True") }
+      available.lastTransitionTime = service.metadata.creationTimestamp
+      (available.reason, available.message) = ("Local", "Local APIServices are always available")
+      service.status.conditions = [available]
     }
-    object["status"] = [
-      "conditions": [
-        [
-          "type": "Available", "status": "True",
-          "lastTransitionTime": object["metadata"]?["creationTimestamp"] ?? .null,
-          "reason": "Local", "message": "Local APIServices are always available",
-        ]
-      ]
-    ]
+    object = service.json
   }
 
   /// Omits the group if it is the core group.

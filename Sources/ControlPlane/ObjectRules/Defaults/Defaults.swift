@@ -5,10 +5,8 @@ import Objects
 public enum Defaults {
   public static func pod(_ object: inout JSONObject) {
     DefaultRows.pod.apply(to: &object)
-    edit("spec", of: &object) { spec in
-      let isChanged = podSpec(&spec)
-      return PodDefaults.applyPodOnlyDefaults(&spec) || isChanged
-    }
+    edit("spec", of: &object, podSpec)
+    PodDefaults.applyPodOnlyDefaults(&object[as: CoreV1.Pod.self])
   }
 
   static func deployment(_ object: inout JSONObject) {
@@ -39,8 +37,9 @@ public enum Defaults {
   static func podSpec(_ spec: inout JSONObject) -> Bool {
     // Computed defaults come first, so that the constant defaults apply to the fields that they
     // add.
-    let isChanged = PodDefaults.applyToSpec(&spec)
-    return DefaultRows.podSpec.apply(to: &spec) || isChanged
+    let before = spec
+    PodDefaults.applyToSpec(&spec[as: CoreV1.PodSpec.self])
+    return DefaultRows.podSpec.apply(to: &spec) || spec != before
   }
 
   static func template(of object: inout JSONObject) {
@@ -53,26 +52,17 @@ public enum Defaults {
 
   /// Adds the label with which selectors can match a namespace by name (NamespaceDefaultLabelName).
   public static func namespaceLabel(_ object: inout JSONObject) {
-    guard let name = object["metadata"]?["name"]?.string,
-      object["metadata"]?["labels"]?["kubernetes.io/metadata.name"]?.string != name
+    let label = "kubernetes.io/metadata.name"
+    guard let name = object["metadata"]?["name"]?.string, object.metadata.labels[label] != name
     else { return }
-    object.edit("metadata") { meta in
-      meta.edit("labels") { $0["kubernetes.io/metadata.name"] = .string(name) }
-    }
+    object.metadata.labels[label] = name
   }
 
   /// Makes `podCIDR` the first of `podCIDRs`. If they differ, `podCIDR` applies.
-  static func nodeNetworks(_ spec: inout JSONObject) -> Bool {
-    let (network, first) = (
-      spec["podCIDR"]?.string ?? "", spec["podCIDRs"]?.array?.first?.string ?? ""
-    )
-    if network == first { return false }
-    if network.isEmpty {
-      spec["podCIDR"] = .string(first)
-    } else {
-      spec["podCIDRs"] = .strings([network])
-    }
-    return true
+  static func syncPodCIDRs(of node: inout CoreV1.Node) {
+    let (network, first) = (node.spec.podCIDR, node.spec.podCIDRs.first ?? "")
+    guard network != first else { return }
+    if network.isEmpty { node.spec.podCIDR = first } else { node.spec.podCIDRs = [network] }
   }
 
   /// Fills in the status that a node reports when it registers. Missing fields get empty values.

@@ -2,45 +2,33 @@ import Base
 import JSON
 import Objects
 
-/// The pod defaults that depend on other fields. Each function returns whether it changed anything.
+/// The pod defaults that depend on other fields.
 enum PodDefaults {
-  private static let containerLists = ["initContainers", "containers"]
-
   // MARK: - Pods and templates
 
-  static func applyToSpec(_ spec: inout JSONObject) -> Bool {
-    var isChanged = false
-    for list in containerLists + ["ephemeralContainers"] {
-      if edit(list, of: &spec, container) { isChanged = true }
+  static func applyToSpec(_ spec: inout CoreV1.PodSpec) {
+    spec.editEach(of: \.initContainers, applyToContainer)
+    spec.editEach(of: \.containers, applyToContainer)
+    spec.editEach(of: \.ephemeralContainers) {
+      applyToContainer(&$0.json[as: CoreV1.Container.self])
     }
-    if edit("volumes", of: &spec, volume) { isChanged = true }
-    if Defaults.edit("overhead", of: &spec, Quantities.canonicalize) { isChanged = true }
-    if Defaults.edit("resources", of: &spec, canonicalize) { isChanged = true }
-    return syncServiceAccountFields(&spec) || isChanged
+    spec.editEach(of: \.volumes, applyToVolume)
+    Defaults.edit("overhead", of: &spec.json, Quantities.canonicalize)
+    Defaults.edit("resources", of: &spec.json, canonicalize)
+    // `serviceAccount` is a deprecated alias.
+    guard spec.serviceAccountName != spec.serviceAccount else { return }
+    if spec.serviceAccountName.isEmpty { spec.serviceAccountName = spec.serviceAccount }
+    spec.serviceAccount = spec.serviceAccountName
   }
 
-  /// Keeps `serviceAccountName` and the deprecated `serviceAccount` equal.
-  private static func syncServiceAccountFields(_ spec: inout JSONObject) -> Bool {
-    let new = spec["serviceAccountName"]?.string ?? ""
-    let old = spec["serviceAccount"]?.string ?? ""
-    let name = new.isEmpty ? old : new
-    guard new != old else { return false }
-    spec["serviceAccountName"] = .string(name)
-    spec["serviceAccount"] = .string(name)
-    return true
-  }
-
-  private static func container(_ container: inout JSONObject) -> Bool {
-    var isChanged = false
-    if (container["imagePullPolicy"]?.string ?? "").isEmpty {
-      let image = container["image"]?.string ?? ""
-      container["imagePullPolicy"] = .string(pullPolicy(of: image))
-      isChanged = true
+  private static func applyToContainer(_ container: inout CoreV1.Container) {
+    if container.imagePullPolicy.isEmpty {
+      container.imagePullPolicy = pullPolicy(of: container.image)
     }
-    return Defaults.edit("resources", of: &container, canonicalize) || isChanged
+    Defaults.edit("resources", of: &container.json, canonicalize)
   }
 
-  private static func canonicalize(resources: inout JSONObject) -> Bool {
+  static func canonicalize(resources: inout JSONObject) -> Bool {
     let limits = Defaults.edit("limits", of: &resources, Quantities.canonicalize)
     return Defaults.edit("requests", of: &resources, Quantities.canonicalize) || limits
   }
@@ -55,101 +43,80 @@ enum PodDefaults {
     return tag == "latest" || tag == nil && parts.count == 1 ? "Always" : "IfNotPresent"
   }
 
-  private static func volume(_ volume: inout JSONObject) -> Bool {
-    if volume.members.allSatisfy({ $0.name == "name" || $0.value.isNull }) {
-      volume["emptyDir"] = .object(JSONObject())
-      return true
+  private static func applyToVolume(_ volume: inout CoreV1.Volume) {
+    if volume.json.members.allSatisfy({ $0.name == "name" || $0.value.isNull }) {
+      volume.emptyDir = .empty
+    } else if let image = volume.image, (image["pullPolicy"]?.string ?? "").isEmpty {
+      volume.image?["pullPolicy"] = .string(pullPolicy(of: image["reference"]?.string ?? ""))
+    } else {
+      Defaults.edit("emptyDir", of: &volume.json) { Quantities.canonicalize("sizeLimit", of: &$0) }
     }
-    return Defaults.edit("image", of: &volume) { image in
-      guard (image["pullPolicy"]?.string ?? "").isEmpty else { return false }
-      image["pullPolicy"] = .string(pullPolicy(of: image["reference"]?.string ?? ""))
-      return true
-    } || Defaults.edit("emptyDir", of: &volume) { Quantities.canonicalize("sizeLimit", of: &$0) }
   }
 
   // MARK: - Pods only
 
-  static func applyPodOnlyDefaults(_ spec: inout JSONObject) -> Bool {
-    let onHostNetwork = spec["hostNetwork"]?.bool == true
-    var isChanged = false
-    if let grace = spec["terminationGracePeriodSeconds"]?.int64, grace < 0 {
-      spec["terminationGracePeriodSeconds"] = 1
-      isChanged = true
-    }
-    for list in containerLists {
-      let containersChanged = edit(list, of: &spec) { container in
-        let requests = Defaults.edit("resources", of: &container, requestsFromLimits)
-        return onHostNetwork && edit("ports", of: &container, hostPort) || requests
+  static func applyPodOnlyDefaults(_ pod: inout CoreV1.Pod) {
+    var spec = pod.spec
+    let isOnHostNetwork = spec.hostNetwork
+    if spec.terminationGracePeriodSeconds ?? 0 < 0 { spec.terminationGracePeriodSeconds = 1 }
+    for list in [\CoreV1.PodSpec.initContainers, \.containers] {
+      spec.editEach(of: list) { container in
+        var requests = container.resources.requests
+        if !requests.addMissing(from: container.resources.limits).isEmpty {
+          container.resources.requests = requests
+        }
+        guard isOnHostNetwork else { return }
+        container.editEach(of: \.ports) { if $0.hostPort == 0 { $0.hostPort = $0.containerPort } }
       }
-      if containersChanged { isChanged = true }
     }
-    return podRequests(&spec) || isChanged
+    setPodRequests(&spec)
+    if spec != pod.spec { pod.spec = spec }
   }
 
   /// A pod with its own limits requests what its containers request, or else its limits.
-  private static func podRequests(_ spec: inout JSONObject) -> Bool {
-    guard spec["resources"]?["limits"]?.object?.isEmpty == false else { return false }
-    let sums = PodSums.ofContainers("requests", .object(spec))
-    return Defaults.edit("resources", of: &spec) { resources in
-      let before = resources
-      for name in PodSums.podLevel where resources["requests"]?[name] == nil {
-        guard let sum = sums[name] else { continue }
-        resources.edit("requests") { $0[name] = .string(sum.description) }
-      }
-      return requestsFromLimits(&resources) || resources != before
-    }
-  }
-
-  /// A resource with a limit but no request gets the limit as its request.
-  private static func requestsFromLimits(_ resources: inout JSONObject) -> Bool {
-    guard case .object(let limits)? = resources["limits"] else { return false }
-    let requests = resources["requests"]?.object ?? JSONObject()
-    let missing = limits.members.filter { requests[$0.name] == nil }
-    guard !missing.isEmpty else { return false }
-    resources["requests"] = .object(JSONObject(requests.members + missing))
-    return true
-  }
-
-  private static func hostPort(_ port: inout JSONObject) -> Bool {
-    guard let number = port["containerPort"], port["hostPort"]?.int64 ?? 0 == 0 else {
-      return false
-    }
-    port["hostPort"] = number
-    return true
+  private static func setPodRequests(_ spec: inout CoreV1.PodSpec) {
+    guard var resources = spec.resources, case let limits = resources.limits, !limits.isEmpty
+    else { return }
+    let sums = PodSums.ofContainers("requests", spec.value)
+    var requests = resources.requests
+    requests.addMissing(from: sums.filtered(PodSums.podLevel.contains).list)
+    requests.addMissing(from: limits)
+    resources.requests = requests
+    spec.resources = resources
   }
 
   // MARK: - Status
 
-  /// Returns the status of a new pod: Pending, with a condition if it has scheduling gates.
-  static func newStatus(of pod: JSONObject) -> JSONObject {
-    var status = JSONObject([JSONObject.Member(name: "phase", value: "Pending")])
-    if !(pod["spec"]?["schedulingGates"]?.array ?? []).isEmpty {
-      status["conditions"] = [
-        [
-          "type": "PodScheduled", "status": "False", "lastProbeTime": nil,
-          "lastTransitionTime": pod["metadata"]?["creationTimestamp"] ?? nil,
-          "reason": "SchedulingGated",
-          "message": "Scheduling is blocked due to non-empty scheduling gates",
-        ]
-      ]
+  /// Sets the status of a new pod: Pending, with a condition if it has scheduling gates.
+  static func setInitialStatus(of pod: inout CoreV1.Pod) {
+    var status = CoreV1.PodStatus { $0.phase = "Pending" }
+    if !pod.spec.schedulingGates.isEmpty {
+      var gated = Condition(value: [
+        "type": "PodScheduled", "status": "False", "lastProbeTime": nil,
+      ])
+      gated.lastTransitionTime = pod.metadata.creationTimestamp
+      gated.reason = "SchedulingGated"
+      gated.message = "Scheduling is blocked due to non-empty scheduling gates"
+      status.conditions = [gated]
     }
-    status["qosClass"] = .string(qosClass(of: pod["spec"]?.object ?? JSONObject()))
-    return status
+    status.qosClass = qosClass(of: pod.spec.json)
+    pod.status = status
   }
 
   /// Returns the QoS class, by the CPU and memory of the pod, or else of its containers
   /// (ComputePodQOS).
   static func qosClass(of spec: JSONObject) -> String {
-    let resources = ["cpu", "memory"]
+    let spec = CoreV1.PodSpec(spec)
     var hasAny = false
     var isGuaranteed = true
-    let resourceHolders =
-      PodSums.hasOwnResources(.object(spec))
-      ? [.object(spec)] : containerLists.flatMap { spec[$0]?.array ?? [] }
-    for holder in resourceHolders {
-      for resource in resources {
-        let request = amount(holder["resources"]?["requests"]?[resource])
-        let limit = amount(holder["resources"]?["limits"]?[resource])
+    let requirements =
+      PodSums.hasOwnResources(spec)
+      ? [spec.resources ?? .empty] : (spec.initContainers + spec.containers).map(\.resources)
+    for resources in requirements {
+      for name in ["cpu", "memory"] {
+        let (request, limit) = (
+          positive(resources.requests[name]), positive(resources.limits[name])
+        )
         hasAny = hasAny || request != nil || limit != nil
         isGuaranteed = isGuaranteed && limit != nil && request == limit
       }
@@ -158,26 +125,7 @@ enum PodDefaults {
   }
 
   /// Returns a positive quantity, or nil. Zero is the same as unset.
-  private static func amount(_ value: JSONValue?) -> Quantity? {
-    guard let quantity = Quantity(json: value), !quantity.isZero, !quantity.isNegative else {
-      return nil
-    }
-    return quantity
-  }
-
-  /// Changes each element of a list that is an object.
-  private static func edit(
-    _ name: String, of object: inout JSONObject, _ body: (inout JSONObject) -> Bool
-  ) -> Bool {
-    guard case .array(let elements)? = object[name] else { return false }
-    var changed: [JSONValue]?
-    for (position, element) in elements.enumerated() {
-      guard case .object(var nested) = element, body(&nested) else { continue }
-      changed = changed ?? elements
-      changed?[position] = .object(nested)
-    }
-    guard let changed else { return false }
-    object[name] = .array(changed)
-    return true
+  private static func positive(_ quantity: Quantity?) -> Quantity? {
+    quantity.flatMap { $0.isZero || $0.isNegative ? nil : $0 }
   }
 }

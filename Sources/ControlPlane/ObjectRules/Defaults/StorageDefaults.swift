@@ -52,45 +52,32 @@ extension Defaults {
   static func persistentVolumeClaim(_ object: inout JSONObject) {
     DefaultRows.persistentVolumeClaim.apply(to: &object)
     edit("spec", of: &object) { spec in
-      let isSourced = claimSources(&spec)
-      return claimAmounts(&spec) || isSourced
-    }
-  }
-
-  private static func claimAmounts(_ spec: inout JSONObject) -> Bool {
-    edit("resources", of: &spec) { resources in
-      let limits = edit("limits", of: &resources, Quantities.canonicalize)
-      return edit("requests", of: &resources, Quantities.canonicalize) || limits
+      let before = spec
+      syncDataSources(&spec[as: CoreV1.PersistentVolumeClaimSpec.self])
+      return edit("resources", of: &spec, PodDefaults.canonicalize) || spec != before
     }
   }
 
   /// Copies `dataSource` to `dataSourceRef`, or the reverse. If `dataSource` alone is set, and is
   /// neither a claim nor a snapshot, it is dropped, as in Kubernetes.
-  private static func claimSources(_ spec: inout JSONObject) -> Bool {
-    let before = (spec["dataSource"], spec["dataSourceRef"])
-    if let source = before.0?.object, before.1?.object == nil, !isSupportedSource(source) {
-      spec["dataSource"] = nil
+  private static func syncDataSources(_ spec: inout CoreV1.PersistentVolumeClaimSpec) {
+    if let source = spec.dataSource, spec.dataSourceRef == nil, !isSupportedSource(source) {
+      spec.dataSource = nil
     }
-    for field in ["dataSource", "dataSourceRef"] {
-      guard var source = spec[field]?.object, source["apiGroup"] == nil else { continue }
-      source["apiGroup"] = .null
-      spec[field] = .object(source)
-    }
-    if let source = spec["dataSource"]?.object, spec["dataSourceRef"]?.object == nil {
-      spec["dataSourceRef"] = .object(source)
-    } else if let reference = spec["dataSourceRef"]?.object, spec["dataSource"]?.object == nil,
-      reference["namespace"]?.string == nil
+    if spec.dataSource?.apiGroup == nil { spec.dataSource?.json["apiGroup"] = .null }
+    if spec.dataSourceRef?.apiGroup == nil { spec.dataSourceRef?.json["apiGroup"] = .null }
+    if let source = spec.dataSource, spec.dataSourceRef == nil {
+      spec.dataSourceRef = .init(source.json)
+    } else if let reference = spec.dataSourceRef, spec.dataSource == nil, reference.namespace == nil
     {
-      spec["dataSource"] = .object(reference)
+      spec.dataSource = .init(reference.json)
     }
-    return before.0 != spec["dataSource"] || before.1 != spec["dataSourceRef"]
   }
 
-  private static func isSupportedSource(_ source: JSONObject) -> Bool {
-    let kind = source["kind"]?.string ?? ""
-    switch source["apiGroup"]?.string ?? "" {
-    case "": return kind == "PersistentVolumeClaim"
-    case "snapshot.storage.k8s.io": return kind == "VolumeSnapshot"
+  private static func isSupportedSource(_ source: CoreV1.TypedLocalObjectReference) -> Bool {
+    switch source.apiGroup ?? "" {
+    case "": return source.kind == "PersistentVolumeClaim"
+    case "snapshot.storage.k8s.io": return source.kind == "VolumeSnapshot"
     default: return false
     }
   }
@@ -107,13 +94,11 @@ extension BuiltInAdmission {
   /// Sets the default class on a new claim that specifies no class. An empty class counts as
   /// specified.
   static func setDefaultStorageClass(_ claim: inout JSONObject, _ view: ClusterView) -> Rejection? {
-    let annotation = "storage-class"
-    let named = claim["metadata"]?["annotations"]?["volume.beta.kubernetes.io/\(annotation)"]
-    guard claim["spec"]?["storageClassName"]?.string == nil, named?.string == nil else {
-      return nil
-    }
-    if let name = DefaultStorageClass.name(in: view) {
-      claim.edit("spec") { $0["storageClassName"] = .string(name) }
+    if CoreV1.PersistentVolumeClaim(claim).spec.storageClassName == nil,
+      claim.metadata.annotations["volume.beta.kubernetes.io/storage-class"] == nil,
+      let name = DefaultStorageClass.name(in: view)
+    {
+      claim[as: CoreV1.PersistentVolumeClaim.self].spec.storageClassName = name
     }
     return nil
   }
@@ -122,11 +107,8 @@ extension BuiltInAdmission {
   /// (StorageObjectInUseProtection).
   static func addProtectionFinalizer(_ object: inout JSONObject, by finalizer: String) -> Rejection?
   {
-    object.edit("metadata") { meta in
-      let finalizers = meta["finalizers"]?.array ?? []
-      if !finalizers.contains(.string(finalizer)) {
-        meta["finalizers"] = .array(finalizers + [.string(finalizer)])
-      }
+    if !object.metadata.finalizers.contains(finalizer) {
+      object.metadata.finalizers.append(finalizer)
     }
     return nil
   }
@@ -138,17 +120,19 @@ public enum ClaimResizeAdmission {
   public static func rejectionReason(
     _ claim: JSONObject, replacing old: JSONObject, in view: ClusterView
   ) -> String? {
-    func size(_ claim: JSONObject) -> Quantity {
-      Quantity(json: claim["spec"]?["resources"]?["requests"]?["storage"]) ?? .zero
+    let (claim, old) = (CoreV1.PersistentVolumeClaim(claim), CoreV1.PersistentVolumeClaim(old))
+    func size(_ claim: CoreV1.PersistentVolumeClaim) -> Quantity {
+      claim.spec.resources.requests["storage"] ?? .zero
     }
     guard size(claim) > size(old) else { return nil }
-    guard old["status"]?["phase"] == "Bound" else {
+    guard old.status.phase == "Bound" else {
       return "Only bound persistent volume claims can be expanded"
     }
-    let name = claim["spec"]?["storageClassName"]?.string ?? ""
+    let name = claim.spec.storageClassName ?? ""
     let mayGrow =
-      !name.isEmpty && name == old["spec"]?["storageClassName"]?.string
-      && view[ObjectKey(.storageClass, name: name)]?.json["allowVolumeExpansion"] == true
+      !name.isEmpty && name == old.spec.storageClassName
+      && view[ObjectKey(.storageClass, name: name)]
+        .flatMap { StorageV1.StorageClass($0).allowVolumeExpansion } == true
     return mayGrow
       ? nil
       : "only dynamically provisioned pvc can be resized and the storageclass that provisions the "

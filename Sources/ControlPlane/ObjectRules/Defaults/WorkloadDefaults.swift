@@ -104,10 +104,10 @@ extension Defaults {
   }
 
   static func statefulSet(_ object: inout JSONObject) {
-    let strategy = object["spec"]?["updateStrategy"]
+    let strategy = AppsV1.StatefulSet(object).spec.updateStrategy
     DefaultRows.statefulSet.apply(to: &object)
     // Unlike other workloads, a StatefulSet with an explicit type gets no `rollingUpdate`.
-    if (strategy?["type"]?.string ?? "").isEmpty || strategy?["rollingUpdate"]?.object != nil {
+    if strategy.type.isEmpty || strategy.rollingUpdate != nil {
       rolling("updateStrategy", of: &object, DefaultRows.statefulSetRolling)
     }
     template(of: &object)
@@ -126,14 +126,12 @@ extension Defaults {
   /// A ReplicationController's selector and labels default to its template's labels.
   static func replicationController(_ object: inout JSONObject) {
     DefaultRows.replicationController.apply(to: &object)
-    let labels = object["spec"]?["template"]?["metadata"]?["labels"]
-    if let labels, labels.object?.isEmpty == false {
+    let labels = AnyKind.Workload(object).spec.template.metadata.labels
+    if !labels.isEmpty {
       if object["spec"]?["selector"]?.object?.isEmpty ?? true {
-        object.edit("spec") { $0["selector"] = labels }
+        object.edit("spec") { $0["selector"] = labels.value }
       }
-      if object["metadata"]?["labels"]?.object?.isEmpty ?? true {
-        object.edit("metadata") { $0["labels"] = labels }
-      }
+      if object.metadata.labels.isEmpty { object.metadata.labels = labels }
     }
     template(of: &object)
   }
@@ -147,26 +145,21 @@ extension Defaults {
 
   static func job(_ object: inout JSONObject) {
     DefaultRows.job.apply(to: &object)
-    edit("spec", of: &object) { spec in
-      jobCounts(&spec)
-      return true
-    }
+    setJobCounts(&object[as: BatchV1.Job.self].spec)
     template(of: &object)
   }
 
   /// Sets the default counts. Without `completions` and `parallelism`, a Job runs one pod.
-  private static func jobCounts(_ spec: inout JSONObject) {
-    if spec["parallelism"]?.int64 == nil {
-      if spec["completions"]?.int64 == nil { spec["completions"] = 1 }
-      spec["parallelism"] = 1
+  private static func setJobCounts(_ spec: inout BatchV1.JobSpec) {
+    if spec.parallelism == nil {
+      if spec.completions == nil { spec.completions = 1 }
+      spec.parallelism = 1
     }
-    if spec["backoffLimit"]?.int64 == nil {
-      let isPerIndex = spec["backoffLimitPerIndex"]?.int64 != nil
-      spec["backoffLimit"] = isPerIndex ? .number(Int64(Int32.max)) : 6
+    if spec.backoffLimit == nil {
+      spec.backoffLimit = spec.backoffLimitPerIndex == nil ? 6 : Int64(Int32.max)
     }
-    if spec["podReplacementPolicy"]?.string == nil {
-      let hasPolicy = spec["podFailurePolicy"]?.object != nil
-      spec["podReplacementPolicy"] = hasPolicy ? "Failed" : "TerminatingOrFailed"
+    if spec.podReplacementPolicy == nil {
+      spec.podReplacementPolicy = spec.podFailurePolicy == nil ? "TerminatingOrFailed" : "Failed"
     }
   }
 
@@ -237,51 +230,36 @@ extension BuiltInAdmission {
 
   /// Sets the template generation annotation of a new DaemonSet, which clients before apps/v1 read.
   static func admitNewDaemonSet(_ object: inout JSONObject) -> Rejection? {
-    object.edit("metadata") { meta in
-      meta.edit("annotations") { $0[templateGeneration] = "1" }
-    }
+    object.metadata.annotations[templateGeneration] = "1"
     return nil
   }
 
   /// Increments the template generation if the template has changed.
   static func admitDaemonSetUpdate(_ object: inout JSONObject, _ old: JSONObject) {
-    let path = old["metadata"]?["annotations"]?[templateGeneration]?.string
-    let number = path.flatMap { Int64($0) } ?? 1
-    let isChanged = object["spec"]?["template"] != old["spec"]?["template"]
+    let number = old.metadata.annotations[templateGeneration].flatMap { Int64($0) } ?? 1
+    let isChanged = AppsV1.DaemonSet(object).spec.template != AppsV1.DaemonSet(old).spec.template
     let next = number.addingReportingOverflow(isChanged ? 1 : 0).partialValue
-    object.edit("metadata") { meta in
-      meta.edit("annotations") { $0[templateGeneration] = .string("\(next)") }
-    }
+    object.metadata.annotations[templateGeneration] = "\(next)"
   }
 
   /// Generates a new Job's selector and template labels from its UID, unless `manualSelector` is
   /// set.
-  static func generateJobSelector(_ job: inout JSONObject) {
-    let uid = job["metadata"]?["uid"] ?? ""
-    let name = job["metadata"]?["name"] ?? ""
-    let isManual = job["spec"]?["manualSelector"]?.bool == true
-    job.edit("spec") { spec in
-      if isManual { return }
-      spec.edit("template") { template in
-        template.edit("metadata") { meta in
-          meta.edit("labels") { labels in
-            for label in JobLabels.uids where labels[label] == nil { labels[label] = uid }
-            for label in JobLabels.names where labels[label] == nil { labels[label] = name }
-          }
-        }
+  static func generateJobSelector(_ job: inout BatchV1.Job) {
+    let (uid, name) = (job.metadata.uid, job.metadata.name)
+    var labels = job.spec.template.metadata.labels
+    if job.spec.manualSelector != true {
+      for label in JobLabels.uids where labels[label] == nil { labels[label] = uid }
+      for label in JobLabels.names where labels[label] == nil { labels[label] = name }
+      job.spec.template.metadata.labels = labels
+      var selector = job.spec.selector ?? .empty
+      if JobLabels.uids.allSatisfy({ selector.matchLabels[$0] == nil }) {
+        selector.matchLabels[JobLabels.uids[0]] = uid
       }
-      spec.edit("selector") { selector in
-        selector.edit("matchLabels") { labels in
-          if JobLabels.uids.allSatisfy({ labels[$0] == nil }) { labels[JobLabels.uids[0]] = uid }
-        }
-      }
+      job.spec.selector = selector
     }
     // A name that is too long for a label is rejected by the template's validation.
-    let labels = job["spec"]?["template"]?["metadata"]?["labels"]
-    if let labels, labels.object?.isEmpty == false, (name.string ?? "").utf8.count <= 63,
-      job["metadata"]?["labels"]?.object?.isEmpty ?? true
-    {
-      job.edit("metadata") { $0["labels"] = labels }
+    if !labels.isEmpty, name.utf8.count <= 63, job.metadata.labels.isEmpty {
+      job.metadata.labels = labels
     }
   }
 }

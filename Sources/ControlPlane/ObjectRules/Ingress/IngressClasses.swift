@@ -43,8 +43,8 @@ public enum IngressClasses {
 
   /// The annotation is older than the field, and Kubernetes gives it precedence.
   public static func name(in ingress: JSONObject) -> String? {
-    ingress["metadata"]?["annotations"]?["kubernetes.io/ingress.class"]?.string
-      ?? ingress["spec"]?["ingressClassName"]?.string
+    ingress.metadata.annotations["kubernetes.io/ingress.class"]
+      ?? NetworkingV1.Ingress(ingress).spec.ingressClassName
   }
 
   /// Returns the class of an Ingress. One that names no class, because it predates the default

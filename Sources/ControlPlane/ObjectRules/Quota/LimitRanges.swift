@@ -8,67 +8,50 @@ public import ReconcilerKit
 public enum LimitRanges {
   private static func limits(
     of type: String, in namespace: String, _ view: ClusterView
-  ) -> [JSONObject] {
-    view.objects(.limitRange, in: namespace).flatMap { range in
-      (range.json["spec"]?["limits"]?.array ?? []).compactMap(\.object)
-        .filter { $0["type"]?.string == type }
-    }
+  ) -> [CoreV1.LimitRangeItem] {
+    view.objects(.limitRange, in: namespace).flatMap { CoreV1.LimitRange($0).spec.limits }
+      .filter { $0.type == type }
   }
 
   // MARK: - Defaults
 
   /// Sets the default requests and limits on each container of a new pod.
-  static func applyDefaults(_ pod: inout JSONObject, in view: ClusterView) {
-    let namespace = pod["metadata"]?["namespace"]?.string ?? ""
-    let limits = limits(of: "Container", in: namespace, view)
+  static func applyDefaults(_ pod: inout CoreV1.Pod, in view: ClusterView) {
+    let limits = limits(of: "Container", in: pod.metadata.namespace, view)
     guard !limits.isEmpty else { return }
     var notes: [String] = []
     // The notes become an annotation. Validation rejects the pod long before they reach this size.
     var bytesLeft = 512 << 10
+    let lists = [
+      (\CoreV1.Pod.spec.containers, "container"), (\.spec.initContainers, "init container"),
+    ]
     for limit in limits {
-      for (list, prefix) in [("containers", "container"), ("initContainers", "init container")] {
-        pod.edit("spec") { spec in
-          guard let containers = spec[list]?.array else { return }
-          spec[list] = .array(
-            containers.map { element in
-              guard bytesLeft > 0, var container = element.object else { return element }
-              let added = applyDefaults(&container, limit, prefix)
-              for note in added { bytesLeft -= note.utf8.count }
-              notes += added
-              return .object(container)
-            })
+      for (list, prefix) in lists {
+        pod.editEach(of: list) { container in
+          guard bytesLeft > 0 else { return }
+          let added = applyDefaults(&container, limit, prefix)
+          for note in added { bytesLeft -= note.utf8.count }
+          notes += added
         }
       }
     }
     guard !notes.isEmpty else { return }
-    pod.edit("metadata") { meta in
-      meta.edit("annotations") {
-        $0["kubernetes.io/limit-ranger"] = .string(
-          "LimitRanger plugin set: " + notes.joined(separator: "; "))
-      }
-    }
+    pod.metadata.annotations["kubernetes.io/limit-ranger"] =
+      "LimitRanger plugin set: " + notes.joined(separator: "; ")
   }
 
   /// Sets the defaults on one container, and returns descriptions of them for the annotation.
   private static func applyDefaults(
-    _ container: inout JSONObject, _ limit: JSONObject, _ prefix: String
+    _ container: inout CoreV1.Container, _ limit: CoreV1.LimitRangeItem, _ prefix: String
   ) -> [String] {
-    let name = container["name"]?.string ?? ""
-    var notes: [String] = []
-    for (field, source, label) in [
-      ("requests", "defaultRequest", "request"), ("limits", "default", "limit"),
-    ] {
-      let defaults = limit[source]?.object?.members ?? []
-      let missing = defaults.filter { container["resources"]?[field]?[$0.name] == nil }
-      guard !missing.isEmpty else { continue }
-      container.edit("resources") { resources in
-        resources.edit(field) { amounts in
-          for member in missing { amounts[member.name] = member.value }
-        }
-      }
-      let names = missing.map(\.name).sorted().joined(separator: ", ")
-      notes.append("\(names) \(label) for \(prefix) \(name)")
+    var resources = container.resources
+    let notes = [
+      (names: resources.requests.addMissing(from: limit.defaultRequest), label: "request"),
+      (names: resources.limits.addMissing(from: limit.default), label: "limit"),
+    ].filter { !$0.names.isEmpty }.map { names, label in
+      "\(names.sorted().joined(separator: ", ")) \(label) for \(prefix) \(container.name)"
     }
+    if !notes.isEmpty { container.resources = resources }
     return notes
   }
 
@@ -78,29 +61,28 @@ public enum LimitRanges {
   public static func violation(
     about object: JSONObject, of kind: Kind, in view: ClusterView
   ) -> String? {
-    let namespace = object["metadata"]?["namespace"]?.string ?? ""
+    let namespace = object.metadata.namespace
     var violations: [String] = []
     if kind == .pod {
+      let spec = CoreV1.Pod(object).spec
       for limit in limits(of: "Container", in: namespace, view) {
-        for list in ["containers", "initContainers"] {
-          for container in object["spec"]?[list]?.array ?? [] where violations.count < 256 {
-            violations += bounds(
-              limit, requests: ResourceSums(container["resources"]?["requests"]),
-              limits: ResourceSums(container["resources"]?["limits"]))
-          }
+        for container in spec.containers + spec.initContainers where violations.count < 256 {
+          violations += boundViolations(
+            limit, requests: ResourceSums(container.resources.requests),
+            limits: ResourceSums(container.resources.limits))
         }
       }
       let ofPods = limits(of: "Pod", in: namespace, view)
       if !ofPods.isEmpty {
-        let sums = PodSums(object["spec"])
+        let sums = PodSums(spec)
         for limit in ofPods {
-          violations += bounds(limit, requests: sums.requests, limits: sums.limits)
+          violations += boundViolations(limit, requests: sums.requests, limits: sums.limits)
         }
       }
     } else if kind == .persistentVolumeClaim {
-      let requests = ResourceSums(object["spec"]?["resources"]?["requests"])
+      let requests = ResourceSums(CoreV1.PersistentVolumeClaim(object).spec.resources.requests)
       for limit in limits(of: "PersistentVolumeClaim", in: namespace, view) {
-        violations += claimBounds(limit, requests)
+        violations += claimViolations(limit, requests)
       }
     }
     switch violations.count {
@@ -110,31 +92,29 @@ public enum LimitRanges {
     }
   }
 
-  private static func bounds(
-    _ limit: JSONObject, requests: ResourceSums, limits: ResourceSums
+  private static func boundViolations(
+    _ limit: CoreV1.LimitRangeItem, requests: ResourceSums, limits: ResourceSums
   ) -> [String] {
-    let type = limit["type"]?.string ?? ""
+    let type = limit.type
     var violations: [String] = []
-    each("min", of: limit) { name, bound in
+    forEachBound(in: limit.min) { name, bound in
       violations += checkMinimum(
         "minimum \(name) usage per \(type) is \(bound)", bound, requests[name], limits[name])
     }
-    each("max", of: limit) { name, bound in
+    forEachBound(in: limit.max) { name, bound in
       violations += checkMaximum(
         "maximum \(name) usage per \(type) is \(bound)", bound, requests[name], limits[name])
     }
-    each("maxLimitRequestRatio", of: limit) { name, bound in
-      violations += ratio(
+    forEachBound(in: limit.maxLimitRequestRatio) { name, bound in
+      violations += checkRatio(
         "\(name) max limit to request ratio per \(type) is \(bound)", bound, requests[name],
         limits[name])
     }
     return violations
   }
 
-  private static func each(
-    _ field: String, of limit: JSONObject, _ body: (String, Quantity) -> Void
-  ) {
-    let sums = ResourceSums(limit[field])
+  private static func forEachBound(in bounds: ResourceList, _ body: (String, Quantity) -> Void) {
+    let sums = ResourceSums(bounds)
     for name in sums.names { body(name, sums[name] ?? .zero) }
   }
 
@@ -156,7 +136,7 @@ public enum LimitRanges {
     return []
   }
 
-  private static func ratio(
+  private static func checkRatio(
     _ rule: String, _ bound: Quantity, _ request: Quantity?, _ limit: Quantity?
   ) -> [String] {
     guard let request, !request.isZero else {
@@ -179,13 +159,15 @@ public enum LimitRanges {
     return "\(millionths / 1_000_000).\(zeros)\(fraction)"
   }
 
-  private static func claimBounds(_ limit: JSONObject, _ requests: ResourceSums) -> [String] {
+  private static func claimViolations(_ limit: CoreV1.LimitRangeItem, _ requests: ResourceSums)
+    -> [String]
+  {
     var violations: [String] = []
-    each("min", of: limit) { name, bound in
+    forEachBound(in: limit.min) { name, bound in
       violations += checkMinimum(
         "minimum \(name) usage per PersistentVolumeClaim is \(bound)", bound, requests[name], nil)
     }
-    each("max", of: limit) { name, bound in
+    forEachBound(in: limit.max) { name, bound in
       let rule = "maximum \(name) usage per PersistentVolumeClaim is \(bound)"
       guard let request = requests[name] else {
         violations.append("\(rule).  No request is specified")

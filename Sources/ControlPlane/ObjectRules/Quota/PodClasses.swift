@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 import ReconcilerKit
@@ -20,93 +21,84 @@ public enum PodClasses {
   // MARK: - Priority
 
   /// Sets the pod's priority and preemption policy from its class or the default class.
-  static func setPriority(_ pod: inout JSONObject, in view: ClusterView) -> Rejection? {
-    let podName = pod["metadata"]?["name"]?.string ?? ""
-    let spec = pod["spec"]?.object ?? JSONObject()
-    var className = spec["priorityClassName"]?.string ?? ""
+  static func setPriority(_ pod: inout CoreV1.Pod, in view: ClusterView) -> Rejection? {
+    let podName = pod.metadata.name
+    var spec = pod.spec
+    var className = spec.priorityClassName
     var computed: Int64 = 0
     var policy = "PreemptLowerPriority"
     if className.isEmpty {
       if let found = defaultClass(in: view) {
-        className = found.meta.name
-        computed = found.json["value"]?.int64 ?? 0
-        policy = found.json["preemptionPolicy"]?.string ?? policy
+        className = found.metadata.name
+        (computed, policy) = (found.value, found.preemptionPolicy ?? policy)
       }
-    } else if let found = view[ObjectKey(.priorityClass, name: className)] {
-      computed = found.json["value"]?.int64 ?? 0
-      policy = found.json["preemptionPolicy"]?.string ?? policy
+    } else if let stored = view[ObjectKey(.priorityClass, name: className)] {
+      let found = SchedulingV1.PriorityClass(stored)
+      (computed, policy) = (found.value, found.preemptionPolicy ?? policy)
     } else if let found = system.first(where: { $0.name == className }) {
       computed = found.value
     } else {
       return .forbidden(
         .pod, name: podName, reason: "no PriorityClass with name \(className) was found")
     }
-    if let given = spec["priority"]?.int64, given != computed {
+    if let given = spec.priority, given != computed {
       return .forbidden(
         .pod, name: podName,
         reason: "the integer value of priority (\(given)) must not be provided in pod spec; "
           + "priority admission controller computed \(computed) from the given PriorityClass name")
     }
-    if let given = spec["preemptionPolicy"]?.string, given != policy {
+    if let given = spec.preemptionPolicy, given != policy {
       return .forbidden(
         .pod, name: podName,
         reason: "the string value of PreemptionPolicy (\(given)) must not be provided in pod spec; "
           + "priority admission controller computed \(policy) from the given PriorityClass name")
     }
-    pod.edit("spec") { spec in
-      if !className.isEmpty { spec["priorityClassName"] = .string(className) }
-      spec["priority"] = .number(computed)
-      spec["preemptionPolicy"] = .string(policy)
-    }
+    (spec.priorityClassName, spec.priority, spec.preemptionPolicy) = (className, computed, policy)
+    pod.spec = spec
     return nil
   }
 
   /// Returns the default class. If there are several, the one with the lowest value applies
   /// (getDefaultPriorityClass).
-  private static func defaultClass(in view: ClusterView) -> StoredObject? {
-    view.objects(.priorityClass).filter { $0.json["globalDefault"]?.bool == true }
-      .min { ($0.json["value"]?.int64 ?? 0) < ($1.json["value"]?.int64 ?? 0) }
+  private static func defaultClass(in view: ClusterView) -> SchedulingV1.PriorityClass? {
+    view.objects(.priorityClass).map { SchedulingV1.PriorityClass($0) }.filter(\.globalDefault)
+      .min { $0.value < $1.value }
   }
 
   // MARK: - RuntimeClass
 
   /// Applies the pod's RuntimeClass: its overhead, node selector and tolerations.
-  static func setRuntime(_ pod: inout JSONObject, in view: ClusterView) -> Rejection? {
-    let podName = pod["metadata"]?["name"]?.string ?? ""
+  static func setRuntime(_ pod: inout CoreV1.Pod, in view: ClusterView) -> Rejection? {
+    let podName = pod.metadata.name
     func rejection(_ reason: String) -> Rejection {
       .forbidden(.pod, name: podName, reason: "pod rejected: \(reason)")
     }
-    guard let name = pod["spec"]?["runtimeClassName"]?.string, !name.isEmpty else {
-      return pod["spec"]?["overhead"]?.object?.isEmpty == false
-        ? rejection("Pod Overhead set without corresponding RuntimeClass defined Overhead") : nil
+    var spec = pod.spec
+    guard let name = spec.runtimeClassName, !name.isEmpty else {
+      return spec.overhead.isEmpty
+        ? nil : rejection("Pod Overhead set without corresponding RuntimeClass defined Overhead")
     }
-    guard let found = view[ObjectKey(.runtimeClass, name: name)] else {
+    guard let stored = view[ObjectKey(.runtimeClass, name: name)] else {
       return rejection("RuntimeClass \"\(name)\" not found")
     }
-    let overhead = found.json["overhead"]?["podFixed"]
-    if let given = pod["spec"]?["overhead"], given.object?.isEmpty == false,
-      ResourceSums(given) != ResourceSums(overhead)
-    {
+    let runtimeClass = NodeV1.RuntimeClass(stored)
+    let overhead = runtimeClass.overhead?.podFixed ?? .empty
+    guard spec.overhead.isEmpty || ResourceSums(spec.overhead) == ResourceSums(overhead) else {
       return rejection("Pod's Overhead doesn't match RuntimeClass's defined Overhead")
     }
-    let selector = found.json["scheduling"]?["nodeSelector"]?.object?.members ?? []
-    let hasConflict = selector.contains { member in
-      pod["spec"]?["nodeSelector"]?[member.name].map { $0 != member.value } ?? false
-    }
-    if hasConflict {
-      return rejection("conflict: runtimeClass.scheduling.nodeSelector conflicts with pod")
-    }
-    let tolerations = found.json["scheduling"]?["tolerations"]?.array ?? []
-    pod.edit("spec") { spec in
-      if let overhead, overhead.object?.isEmpty == false { spec["overhead"] = overhead }
-      if !selector.isEmpty {
-        spec.edit("nodeSelector") { for member in selector { $0[member.name] = member.value } }
+    let scheduling = runtimeClass.scheduling ?? .empty
+    var selector = spec.nodeSelector
+    for (label, value) in scheduling.nodeSelector.entries {
+      guard selector[label]?.hasBytes(of: value) ?? true else {
+        return rejection("conflict: runtimeClass.scheduling.nodeSelector conflicts with pod")
       }
-      let present = spec["tolerations"]?.array ?? []
-      let known = Set(present)
-      let missing = tolerations.filter { !known.contains($0) }
-      if !missing.isEmpty { spec["tolerations"] = .array(present + missing) }
+      selector[label] = value
     }
+    if !overhead.isEmpty { spec.overhead = overhead }
+    spec.nodeSelector = selector
+    let known = Set(spec.tolerations.map(\.json))
+    spec.tolerations += scheduling.tolerations.filter { !known.contains($0.json) }
+    pod.spec = spec
     return nil
   }
 }

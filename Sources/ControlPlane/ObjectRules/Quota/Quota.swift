@@ -13,16 +13,17 @@ struct Quota {
   let enforced: ResourceSums
   let used: ResourceSums
   private let scopes: [String]
-  private let selectors: [JSONValue]
+  private let selectors: [CoreV1.ScopedResourceSelectorRequirement]
 
   init(_ object: StoredObject) {
     self.object = object
     name = object.meta.name
-    hard = ResourceSums(object.json["spec"]?["hard"])
-    used = ResourceSums(object.json["status"]?["used"])
-    enforced = ResourceSums(object.json["status"]?["hard"])
-    scopes = (object.json["spec"]?["scopes"]?.array ?? []).compactMap(\.string)
-    selectors = object.json["spec"]?["scopeSelector"]?["matchExpressions"]?.array ?? []
+    let quota = CoreV1.ResourceQuota(object)
+    hard = ResourceSums(quota.spec.hard)
+    used = ResourceSums(quota.status.used)
+    enforced = ResourceSums(quota.status.hard)
+    scopes = quota.spec.scopes
+    selectors = quota.spec.scopeSelector?.matchExpressions ?? []
   }
 
   /// Returns the quotas of a namespace, sorted by name.
@@ -50,14 +51,14 @@ struct Quota {
   private static func isWithin(_ scope: String, _ json: JSONObject, _ kind: Kind) -> Bool {
     if let names = classNames(for: scope, json, kind) { return !names.isEmpty }
     guard kind == .pod else { return false }
-    let spec = json["spec"]
-    let deadline = spec?["activeDeadlineSeconds"]?.int64
+    let spec = CoreV1.Pod(json).spec
+    let deadline = spec.activeDeadlineSeconds
     switch scope {
     case "Terminating": return deadline.map { $0 >= 0 } ?? false
     case "NotTerminating": return deadline.map { $0 < 0 } ?? true
-    case "BestEffort": return qosClass(of: json) == "BestEffort"
-    case "NotBestEffort": return qosClass(of: json) != "BestEffort"
-    case "CrossNamespacePodAffinity": return hasCrossNamespaceAffinity(spec?["affinity"])
+    case "BestEffort": return PodDefaults.qosClass(of: spec.json) == "BestEffort"
+    case "NotBestEffort": return PodDefaults.qosClass(of: spec.json) != "BestEffort"
+    case "CrossNamespacePodAffinity": return hasCrossNamespaceAffinity(spec.affinity)
     default: return false
     }
   }
@@ -65,45 +66,39 @@ struct Quota {
   /// Returns the class names that a scope selects by, or nil if it has none for this kind. A claim
   /// counts for its requested class, its current one and the one that it is changing to.
   private static func classNames(for scope: String, _ json: JSONObject, _ kind: Kind) -> [String]? {
-    let (spec, status) = (json["spec"], json["status"])
-    let names: [JSONValue?]
+    let names: [String?]
     switch scope {
-    case "PriorityClass" where kind == .pod: names = [spec?["priorityClassName"]]
+    case "PriorityClass" where kind == .pod: names = [CoreV1.Pod(json).spec.priorityClassName]
     case "VolumeAttributesClass" where kind == .persistentVolumeClaim:
+      let claim = CoreV1.PersistentVolumeClaim(json)
       names = [
-        spec?["volumeAttributesClassName"], status?["currentVolumeAttributesClassName"],
-        status?["modifyVolumeStatus"]?["targetVolumeAttributesClassName"],
+        claim.spec.volumeAttributesClassName, claim.status.currentVolumeAttributesClassName,
+        claim.status.modifyVolumeStatus?.targetVolumeAttributesClassName,
       ]
     default: return nil
     }
-    return names.compactMap { $0?.string }.filter { !$0.isEmpty }
-  }
-
-  private static func qosClass(of json: JSONObject) -> String {
-    PodDefaults.qosClass(of: json["spec"]?.object ?? JSONObject())
+    return names.compactMap(\.self).filter { !$0.isEmpty }
   }
 
   /// Whether the affinity refers to pods in other namespaces.
-  private static func hasCrossNamespaceAffinity(_ affinity: JSONValue?) -> Bool {
-    func isCrossNamespace(_ term: JSONValue?) -> Bool {
-      term?["namespaceSelector"]?.object != nil || term?["namespaces"]?.array?.isEmpty == false
-    }
-    return ["podAffinity", "podAntiAffinity"].contains { field in
-      let terms = affinity?[field]
-      let required = terms?["requiredDuringSchedulingIgnoredDuringExecution"]?.array ?? []
-      let preferred = terms?["preferredDuringSchedulingIgnoredDuringExecution"]?.array ?? []
-      return required.contains(where: isCrossNamespace)
-        || preferred.contains { isCrossNamespace($0["podAffinityTerm"]) }
+  private static func hasCrossNamespaceAffinity(_ affinity: CoreV1.Affinity?) -> Bool {
+    // Affinity and anti-affinity have the same fields.
+    [affinity?.podAffinity?.value, affinity?.podAntiAffinity?.value].contains { value in
+      let rules = CoreV1.PodAffinity(value: value)
+      let terms =
+        rules.requiredDuringSchedulingIgnoredDuringExecution
+        + rules.preferredDuringSchedulingIgnoredDuringExecution.map(\.podAffinityTerm)
+      return terms.contains { $0.namespaceSelector != nil || !$0.namespaces.isEmpty }
     }
   }
 
   private static func isSelected(
-    by expression: JSONValue, _ json: JSONObject, _ kind: Kind
+    by expression: CoreV1.ScopedResourceSelectorRequirement, _ json: JSONObject, _ kind: Kind
   ) -> Bool {
-    let scope = expression["scopeName"]?.string ?? ""
+    let scope = expression.scopeName
     guard let names = classNames(for: scope, json, kind) else { return isWithin(scope, json, kind) }
-    let values = (expression["values"]?.array ?? []).compactMap(\.string)
-    switch expression["operator"]?.string {
+    let values = expression.values
+    switch expression.operator {
     case "In": return (names.isEmpty ? [""] : names).contains(where: values.contains)
     case "NotIn": return !(names.isEmpty ? [""] : names).allSatisfy(values.contains)
     case "Exists": return !names.isEmpty

@@ -20,8 +20,6 @@ public struct QuotaAdmission {
     (self.kind, self.object, self.old, self.view) = (kind, object, old, view)
   }
 
-  private var name: String { object["metadata"]?["name"]?.string ?? "" }
-
   /// The maximum number of quotas that one Txn can charge besides its other writes. etcd allows 128
   /// operations.
   private static let chargesMax = 64
@@ -32,14 +30,14 @@ public struct QuotaAdmission {
   }
 
   public func charge(into transaction: inout ObjectTransaction) throws(Rejection) {
-    let namespace = object["metadata"]?["namespace"]?.string ?? ""
+    let namespace = object.metadata.namespace
     guard QuotaUsage.counts(kind), !namespace.isEmpty else { return }
     let all = Quota.all(in: namespace, view)
     guard !all.isEmpty else { return }
     let quotas = all.filter { $0.limits(object, kind) }
     guard !quotas.isEmpty else { return }
     for quota in quotas {
-      if !PodSums.hasOwnResources(object["spec"]), let missing = unspecified(by: quota) {
+      if let missing = unspecified(by: quota) {
         throw forbidden("failed quota: \(quota.name): must specify \(missing)")
       }
     }
@@ -61,7 +59,7 @@ public struct QuotaAdmission {
       guard let key = quota.object.objectKey else { continue }
       used.add(requested)
       var json = quota.object.json
-      json.edit("status") { $0["used"] = used.json }
+      json[as: CoreV1.ResourceQuota.self].status.used = used.list
       transaction.addCompare(quota.object.key, modRevision: quota.object.modRevision)
       guard json != quota.object.json else { continue }
       transaction.put(key, json)
@@ -73,22 +71,20 @@ public struct QuotaAdmission {
   /// Adds a charge to a newer value of its quota. Returns nil if that exceeds a limit, or if the
   /// quota has changed in a way that requires a new admission.
   public static func rebase(_ charge: SharedUpdate, onto latest: JSONObject) -> JSONObject? {
-    let limits = latest["status"]?["hard"]
-    guard latest["spec"] == charge.old["spec"], limits == charge.old["status"]?["hard"] else {
-      return nil
-    }
-    var delta = ResourceSums(charge.new["status"]?["used"])
-    delta.subtract(ResourceSums(charge.old["status"]?["used"]))
-    var used = ResourceSums(latest["status"]?["used"])
-    let hard = ResourceSums(limits)
+    let (old, new) = (CoreV1.ResourceQuota(charge.old), CoreV1.ResourceQuota(charge.new))
+    var latest = CoreV1.ResourceQuota(latest)
+    guard latest.spec == old.spec, latest.status.hard == old.status.hard else { return nil }
+    var delta = ResourceSums(new.status.used)
+    delta.subtract(ResourceSums(old.status.used))
+    var used = ResourceSums(latest.status.used)
+    let hard = ResourceSums(latest.status.hard)
     for (name, more) in delta.amounts where !more.isZero {
       guard let sum = (used[name] ?? .zero).adding(more) else { return nil }
       if let limit = hard[name], !more.isNegative, sum > limit { return nil }
       used[name] = sum
     }
-    var rebased = latest
-    rebased.edit("status") { $0["used"] = used.json }
-    return rebased
+    latest.status.used = used.list
+    return latest.json
   }
 
   /// Throws if the requested usage exceeds a limit. Only increases are checked.
@@ -112,7 +108,7 @@ public struct QuotaAdmission {
   }
 
   private func forbidden(_ reason: String) -> Rejection {
-    .forbidden(kind, name: name, reason: reason)
+    .forbidden(kind, name: object.metadata.name, reason: reason)
   }
 
   // MARK: - Required requests and limits
@@ -124,18 +120,17 @@ public struct QuotaAdmission {
   /// Lists the containers that do not specify a resource that the quota limits, such as `cpu for:
   /// c; memory for: c,d`.
   private func unspecified(by quota: Quota) -> String? {
-    guard kind == .pod else { return nil }
+    let spec = CoreV1.Pod(object).spec
+    guard kind == .pod, !PodSums.hasOwnResources(spec) else { return nil }
     let needed = quota.enforced.names.filter(Self.requiredResources.contains)
     guard !needed.isEmpty else { return nil }
-    let containers =
-      (object["spec"]?["containers"]?.array ?? [])
-      + (object["spec"]?["initContainers"]?.array ?? [])
+    let containers = spec.containers + spec.initContainers
     let texts = needed.compactMap { name -> String? in
       let parts = name.split(byte: ".")
       let field = parts.count == 2 ? String(parts[0]) : "requests"
       let resource = String(parts[parts.count - 1])
-      let missing = containers.filter { $0["resources"]?[field]?[resource] == nil }
-        .compactMap { $0["name"]?.string }.sorted()
+      let missing = containers.filter { $0.resources.json[field]?[resource] == nil }
+        .map(\.name).sorted()
       return missing.isEmpty ? nil : "\(name) for: \(missing.joined(separator: ","))"
     }
     return texts.isEmpty ? nil : texts.joined(separator: "; ")

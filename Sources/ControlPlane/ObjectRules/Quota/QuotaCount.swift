@@ -12,8 +12,8 @@ public enum QuotaCount {
     if parsed.isStatusCurrent(used) { return nil }
     var json = quota.json
     json.edit("status") { status in
-      status["hard"] = parsed.hard.json
-      status["used"] = used.json
+      status["hard"] = parsed.hard.list.value
+      status["used"] = used.list.value
     }
     return json
   }

@@ -23,9 +23,9 @@ enum QuotaUsage {
     sums[count(of: kind)] = Quantity(1)
     if kind.group.isEmpty, namedKinds.contains(kind.plural) { sums[kind.plural] = Quantity(1) }
     switch kind {
-    case .pod: addPod(object, to: &sums)
-    case .service: addService(object, to: &sums)
-    case .persistentVolumeClaim: addClaim(object, to: &sums)
+    case .pod: addPod(CoreV1.Pod(object), to: &sums)
+    case .service: addService(CoreV1.Service(object).spec, to: &sums)
+    case .persistentVolumeClaim: addClaim(CoreV1.PersistentVolumeClaim(object), to: &sums)
     case .resourceClaim: addDevices(object, to: &sums)
     default: break
     }
@@ -33,11 +33,11 @@ enum QuotaUsage {
   }
 
   /// Adds a pod's usage. A terminated pod counts only as an object.
-  private static func addPod(_ object: JSONObject, to sums: inout ResourceSums) {
-    let phase = object["status"]?["phase"]?.string
+  private static func addPod(_ pod: CoreV1.Pod, to sums: inout ResourceSums) {
+    let phase = pod.status.phase
     guard phase != "Succeeded", phase != "Failed" else { return }
     sums["pods"] = Quantity(1)
-    let requested = PodSums(object["spec"])
+    let requested = PodSums(pod.spec)
     for name in requested.requests.names {
       guard let amount = requested.requests[name] else { continue }
       if ["cpu", "memory", "ephemeral-storage"].contains(name) || ResourceNames.isHugePages(name) {
@@ -52,24 +52,23 @@ enum QuotaUsage {
     }
   }
 
-  private static func addService(_ object: JSONObject, to sums: inout ResourceSums) {
-    let spec = object["spec"]
-    let ports = spec?["ports"]?.array ?? []
-    switch spec?["type"]?.string {
+  private static func addService(_ spec: CoreV1.ServiceSpec, to sums: inout ResourceSums) {
+    let ports = spec.ports
+    switch spec.type {
     case "NodePort": sums["services.nodeports"] = Quantity(Int64(ports.count))
     case "LoadBalancer":
-      let given = ports.count { $0["nodePort"]?.int64 ?? 0 != 0 }
-      let hasAll = spec?["allocateLoadBalancerNodePorts"]?.bool != false
+      let given = ports.count { $0.nodePort != 0 }
+      let hasAll = spec.allocateLoadBalancerNodePorts != false
       sums["services.nodeports"] = Quantity(Int64(hasAll ? ports.count : given))
       sums["services.loadbalancers"] = Quantity(1)
     default: break
     }
   }
 
-  private static func addClaim(_ object: JSONObject, to sums: inout ResourceSums) {
-    let requested = Quantity(json: object["spec"]?["resources"]?["requests"]?["storage"])
-    let beta = object["metadata"]?["annotations"]?["volume.beta.kubernetes.io/storage-class"]
-    let className = beta?.string ?? object["spec"]?["storageClassName"]?.string ?? ""
+  private static func addClaim(_ claim: CoreV1.PersistentVolumeClaim, to sums: inout ResourceSums) {
+    let requested = claim.spec.resources.requests["storage"]
+    let beta = claim.metadata.annotations["volume.beta.kubernetes.io/storage-class"]
+    let className = beta ?? claim.spec.storageClassName ?? ""
     let prefixes = className.isEmpty ? [""] : ["", "\(className).storageclass.storage.k8s.io/"]
     for prefix in prefixes {
       sums["\(prefix)persistentvolumeclaims"] = Quantity(1)

@@ -15,6 +15,8 @@ struct ResourceSums: Equatable, Sendable {
     }
   }
 
+  init(_ list: ResourceList) { self.init(list.value) }
+
   subscript(name: String) -> Quantity? {
     get { amounts[name] }
     set { amounts[name] = newValue }
@@ -59,10 +61,10 @@ struct ResourceSums: Equatable, Sendable {
     names.map { "\($0)=\(amounts[$0] ?? .zero)" }.joined(separator: ",")
   }
 
-  var json: JSONValue {
-    .object(
-      JSONObject(
-        names.map { .init(name: $0, value: .string((amounts[$0] ?? .zero).description)) }))
+  var list: ResourceList {
+    var list = ResourceList.empty
+    for name in names { list[name] = amounts[name] }
+    return list
   }
 }
 
@@ -75,38 +77,35 @@ struct PodSums {
   /// The resources for which `spec.resources` replaces the containers' sum.
   static let podLevel = ["cpu", "memory"]
 
-  static func hasOwnResources(_ spec: JSONValue?) -> Bool {
-    guard let podResources = spec?["resources"] else { return false }
-    return podLevel.contains {
-      podResources["requests"]?[$0] != nil || podResources["limits"]?[$0] != nil
-    }
+  static func hasOwnResources(_ spec: CoreV1.PodSpec) -> Bool {
+    guard let resources = spec.resources else { return false }
+    return podLevel.contains { resources.requests[$0] != nil || resources.limits[$0] != nil }
   }
 
-  init(_ spec: JSONValue?) {
+  init(_ spec: CoreV1.PodSpec) {
     requests = Self.sum("requests", spec)
     limits = Self.sum("limits", spec)
   }
 
-  private static func sum(_ field: String, _ spec: JSONValue?) -> ResourceSums {
-    var sum = ofContainers(field, spec)
-    let podResources = ResourceSums(spec?["resources"]?[field])
+  private static func sum(_ field: String, _ spec: CoreV1.PodSpec) -> ResourceSums {
+    var sum = ofContainers(field, spec.value)
+    let podResources = ResourceSums(spec.resources?.json[field])
     for name in podLevel where podResources[name] != nil { sum[name] = podResources[name] }
-    let overhead = ResourceSums(spec?["overhead"])
+    let overhead = ResourceSums(spec.overhead)
     // Overhead is not added to a resource that has no limit.
     sum.add(field == "limits" ? overhead.filtered { sum[$0] != nil } : overhead)
     return sum
   }
 
   static func ofContainers(_ field: String, _ spec: JSONValue?) -> ResourceSums {
+    let spec = CoreV1.PodSpec(value: spec)
     var sum = ResourceSums()
-    for container in spec?["containers"]?.array ?? [] {
-      sum.add(ResourceSums(container["resources"]?[field]))
-    }
+    for container in spec.containers { sum.add(ResourceSums(container.resources.json[field])) }
     var sidecars = ResourceSums()
     var peak = ResourceSums()
-    for container in spec?["initContainers"]?.array ?? [] {
-      let amounts = ResourceSums(container["resources"]?[field])
-      if container["restartPolicy"]?.string == "Always" {
+    for container in spec.initContainers {
+      let amounts = ResourceSums(container.resources.json[field])
+      if container.isSidecar {
         sum.add(amounts)
         sidecars.add(amounts)
       } else {

@@ -67,7 +67,7 @@ public struct SigningReconciler: Reconciler {
       SignerPolicy.violation(of: signer, to: names, usages: request.usages)
       ?? (signer == .nodeServing ? SignerPolicy.violation(forServing: names, in: view) : nil)
     if let violation { return .failure(.init(violation)) }
-    let spec = CertificatesV1.CertificateSigningRequestSpec(value: request.spec)
+    let spec = request.spec
     let requested = spec.expirationSeconds?.asCount.map { Duration.seconds($0) }
     let length = min(requested ?? signers.validityMax, signers.validityMax)
     let start = now.milliseconds - Self.backdating.milliseconds

@@ -26,7 +26,7 @@ public struct SigningRequestCleaner: Reconciler {
     guard let stored = SigningRequest.stored(at: key, in: view) else { return .nothing }
     let request = SigningRequest(stored.json)
     let decisions = SigningRequest.Decision.allCases.compactMap {
-      Condition(value: request[$0]).lastUpdateTime
+      request[$0]?.lastUpdateTime
     }
     guard let since = decisions.max() ?? stored.meta.creationTime else { return .nothing }
     let age = Duration.milliseconds(max(0, context.now.milliseconds - since.milliseconds))

@@ -31,31 +31,20 @@ public struct PolicyRule: Hashable, Sendable {
     PolicyRule(verbs: ["*"], paths: ["*"]),
   ]
 
-  /// Parses a rule. A field of the wrong type counts as absent.
-  public init(_ json: JSONValue) {
-    self.init(
-      verbs: Self.strings(json["verbs"]), groups: Self.strings(json["apiGroups"]),
-      resources: Self.strings(json["resources"]), names: Self.strings(json["resourceNames"]),
-      paths: Self.strings(json["nonResourceURLs"]))
-  }
-
   public static func rules(of role: JSONObject) -> [PolicyRule] {
-    (role["rules"]?.array ?? []).map(PolicyRule.init)
-  }
-
-  private static func strings(_ value: JSONValue?) -> [String] {
-    (value?.array ?? []).compactMap(\.string)
+    RBACV1.ClusterRole(role).rules.map {
+      PolicyRule(
+        verbs: $0.verbs, groups: $0.apiGroups, resources: $0.resources, names: $0.resourceNames,
+        paths: $0.nonResourceURLs)
+    }
   }
 
   /// The rule as JSON. Empty lists are omitted, except for the verbs.
   public var json: JSONValue {
-    var object = JSONObject()
-    if !groups.isEmpty { object["apiGroups"] = .strings(groups) }
-    if !resources.isEmpty { object["resources"] = .strings(resources) }
-    if !names.isEmpty { object["resourceNames"] = .strings(names) }
-    if !paths.isEmpty { object["nonResourceURLs"] = .strings(paths) }
-    object["verbs"] = .strings(verbs)
-    return .object(object)
+    var rule = RBACV1.PolicyRule.empty
+    (rule.apiGroups, rule.resources, rule.resourceNames) = (groups, resources, names)
+    (rule.nonResourceURLs, rule.verbs) = (paths, verbs)
+    return rule.value
   }
 
   // MARK: - Matching

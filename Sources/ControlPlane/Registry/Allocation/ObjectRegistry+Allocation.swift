@@ -19,12 +19,12 @@ extension ObjectRegistry {
     in view: ClusterView, _ context: inout PlanContext, _ transaction: inout ObjectTransaction
   ) throws(Rejection) -> [ObjectTransaction.Write] {
     guard key.kind == .service else { return [] }
-    let before = old?["spec"]?.object ?? JSONObject()
-    guard old == nil || object["spec"] != old?["spec"] else { return [] }
+    let before = old.map { CoreV1.Service($0).spec } ?? .empty
+    let spec = CoreV1.Service(object).spec
+    guard old == nil || spec != before else { return [] }
     let ranges = serviceRanges.asPublished(in: view)
     var families = ServiceFamilies(
-      object["spec"]?.object ?? JSONObject(), replacing: before,
-      configured: ranges.networks.map(\.family))
+      spec, replacing: before, configured: ranges.networks.map(\.family))
     let familyErrors = families.resolve()
     guard familyErrors.isEmpty else { throw .invalid(.service, name: key.name, familyErrors) }
     var allocation = ServiceAllocator(
@@ -32,7 +32,7 @@ extension ObjectRegistry {
       isNew: old == nil, view: view)
     let errors = try allocation.fill(&context.random)
     guard errors.isEmpty else { throw .invalid(.service, name: key.name, errors) }
-    object["spec"] = .object(allocation.spec)
+    object[as: CoreV1.Service.self].spec = allocation.spec
     let allocations = ServiceAllocations(allocation.spec)
     let previous = ServiceAllocations(before)
     let value: JSONValue = [
@@ -56,7 +56,7 @@ extension ObjectRegistry {
     _ object: JSONObject, at serviceKey: ObjectKey, into transaction: inout ObjectTransaction
   ) {
     guard serviceKey.kind == .service else { return }
-    for key in ServiceAllocations(object["spec"]?.object ?? JSONObject()).keys {
+    for key in ServiceAllocations(CoreV1.Service(object).spec).keys {
       transaction.writes.append(.delete(key: key))
     }
     // A later Service of this name must not route to these addresses. Only here is it known that
@@ -71,17 +71,16 @@ struct ServiceAllocations {
   private(set) var addresses: [String] = []
   private(set) var ports: [Int64] = []
 
-  init(_ json: JSONObject) {
-    let spec = ServiceSpecFields(json)
-    if spec.needsAddress, !spec.isHeadless {
-      for text in spec.addresses {
+  init(_ spec: CoreV1.ServiceSpec) {
+    let fields = ServiceSpecFields(spec.json)
+    if fields.needsAddress, !fields.isHeadless {
+      for text in spec.clusterIPs {
         // Different spellings of an address count as one.
         let address = AddressLiteral(text)?.text ?? text
         if !addresses.contains(address) { addresses.append(address) }
       }
     }
-    let numbers =
-      spec.ports.map { $0["nodePort"]?.int64 ?? 0 } + [json["healthCheckNodePort"]?.int64 ?? 0]
+    let numbers = spec.ports.map(\.nodePort) + [spec.healthCheckNodePort]
     var seen: Set<Int64> = [0]
     ports = numbers.filter { seen.insert($0).inserted }
   }
@@ -96,13 +95,13 @@ struct ServiceAllocations {
 struct ServiceAllocator {
   let ranges: ServiceRanges
   let key: ObjectKey
-  private(set) var spec: JSONObject
+  private(set) var spec: CoreV1.ServiceSpec
   let previous: ServiceAllocations
   let isNew: Bool
   let view: ClusterView
 
   init(
-    ranges: ServiceRanges, key: ObjectKey, spec: JSONObject, previous: ServiceAllocations,
+    ranges: ServiceRanges, key: ObjectKey, spec: CoreV1.ServiceSpec, previous: ServiceAllocations,
     isNew: Bool,
     view: ClusterView
   ) {
@@ -138,7 +137,7 @@ struct ServiceAllocator {
 
   private func allocations(in group: ObjectGroup) -> [ServiceAllocations] {
     view.members(of: group).filter { $0.objectKey != key }.map {
-      ServiceAllocations($0.json["spec"]?.object ?? JSONObject())
+      ServiceAllocations(CoreV1.Service($0).spec)
     }
   }
 
@@ -154,10 +153,10 @@ struct ServiceAllocator {
   private mutating func addresses(
     _ random: inout PRNG
   ) throws(Rejection) -> [FieldError] {
-    let read = ServiceSpecFields(spec)
+    let read = ServiceSpecFields(spec.json)
     guard read.needsAddress, !read.isHeadless else { return [] }
-    var addresses = read.addresses
-    for (index, family) in read.families.enumerated() {
+    var addresses = spec.clusterIPs
+    for (index, family) in spec.ipFamilies.enumerated() {
       // A Service may retain an address of a family that the cluster no longer has.
       let networks = IPFamily(rawValue: family).map(ranges.networks(of:)) ?? []
       guard !networks.isEmpty else { continue }
@@ -178,8 +177,7 @@ struct ServiceAllocator {
         return [.invalidSpec("clusterIPs", GoText.list(addresses), detail)]
       }
     }
-    spec["clusterIP"] = addresses.first.map(JSONValue.string)
-    spec["clusterIPs"] = .strings(addresses)
+    (spec.clusterIP, spec.clusterIPs) = (addresses.first ?? "", addresses)
     return []
   }
 
@@ -198,26 +196,22 @@ struct ServiceAllocator {
   private mutating func nodePorts(
     _ random: inout PRNG
   ) throws(Rejection) -> [FieldError] {
-    let read = ServiceSpecFields(spec)
+    let read = ServiceSpecFields(spec.json)
     var errors: [FieldError] = []
     var own = Set(ServiceAllocations(spec).ports)
-    var ports = read.ports
+    var ports = spec.ports
     // On a new Service, TCP and UDP ports with the same number share a node port, and other ports
     // must not (initNodePorts). Updates are not restricted in this way.
     var shared: [Int64: Int64] = [:]
-    for port in read.ports where isNew {
-      guard let number = port["port"]?.int64, let requested = port["nodePort"]?.int64,
-        requested != 0,
-        shared[number] == nil
-      else { continue }
-      shared[number] = requested
+    for port in ports where isNew && port.nodePort != 0 && shared[port.port] == nil {
+      shared[port.port] = port.nodePort
     }
     var allocated: Set<Int64> = []
     var seen: Set<Int64> = []
-    for (index, port) in read.ports.enumerated() {
-      let number = port["port"]?.int64 ?? 0
+    for (index, port) in ports.enumerated() {
+      let (number, requested) = (port.port, port.nodePort)
       let isFirst = seen.insert(number).inserted
-      if let requested = port["nodePort"]?.int64, requested != 0 {
+      if requested != 0 {
         let isDuplicate =
           (isFirst || requested != shared[number]) && !allocated.insert(requested).inserted
         let reason =
@@ -225,22 +219,21 @@ struct ServiceAllocator {
           ? "provided port is already allocated" : rejectionReason(of: requested)
         guard let reason else { continue }
         errors.append(.invalidSpec("ports[\(index)].nodePort", String(requested), reason))
-      } else if read.needsNodePorts, var object = port.object {
+      } else if read.needsNodePorts {
         var given = shared[number]
         if given == nil { given = try freePort(&own, &random) }
         if isNew { shared[number] = given }
-        object["nodePort"] = given.map { .number($0) }
-        ports[index] = .object(object)
+        ports[index].nodePort = given ?? 0
       }
     }
-    if ports != read.ports { spec["ports"] = .array(ports) }
+    if ports != spec.ports { spec.ports = ports }
     guard read.needsHealthPort else { return errors }
-    if let number = spec["healthCheckNodePort"]?.int64, number != 0 {
+    if case let number = spec.healthCheckNodePort, number != 0 {
       if let reason = rejectionReason(of: number) {
         errors.append(.invalidSpec("healthCheckNodePort", String(number), reason))
       }
     } else {
-      spec["healthCheckNodePort"] = .number(try freePort(&own, &random))
+      spec.healthCheckNodePort = try freePort(&own, &random)
     }
     return errors
   }

@@ -9,26 +9,26 @@ import Objects
 /// Only the policy switches a Service between single-stack and dual-stack, so that a client that
 /// ignores the second address cannot release it by accident. The spec has passed validation.
 struct ServiceFamilies {
-  private(set) var spec: JSONObject
+  private(set) var spec: CoreV1.ServiceSpec
   /// The previous spec. Empty for a new Service.
-  private let before: JSONObject
+  private let before: CoreV1.ServiceSpec
   /// The families that the cluster has ranges for, primary first.
   private let configured: [String]
 
-  init(_ spec: JSONObject, replacing before: JSONObject, configured: [IPFamily]) {
+  init(_ spec: CoreV1.ServiceSpec, replacing before: CoreV1.ServiceSpec, configured: [IPFamily]) {
     self.spec = spec
     self.before = before
     self.configured = configured.map(\.rawValue)
   }
 
-  private var parsed: ServiceSpecFields { ServiceSpecFields(spec) }
-  private var policy: String? { spec["ipFamilyPolicy"]?.string }
+  private var parsed: ServiceSpecFields { ServiceSpecFields(spec.json) }
+  private var policy: String? { spec.ipFamilyPolicy }
   private var isSingle: Bool { policy == "SingleStack" }
 
   /// Whether the Service is headless and has no selector. It may then have any family, because its
   /// endpoints are managed externally.
   private var allowsAnyFamily: Bool {
-    parsed.isHeadless && spec["selector"]?.object?.isEmpty != false
+    parsed.isHeadless && spec.selector.isEmpty
   }
 
   /// Whether a PreferDualStack Service is unchanged. It keeps its families when the cluster gains
@@ -36,7 +36,7 @@ struct ServiceFamilies {
   private var keepsPreference: Bool {
     policy == "PreferDualStack"
       && ["type", "ipFamilyPolicy", "ipFamilies", "clusterIPs"].allSatisfy {
-        spec[$0] == before[$0]
+        spec.json[$0] == before.json[$0]
       }
   }
 
@@ -44,25 +44,25 @@ struct ServiceFamilies {
   mutating func resolve() -> [FieldError] {
     guard parsed.needsAddress, !keepsPreference else { return [] }
     if policy == nil {
-      spec["ipFamilyPolicy"] =
-        allowsAnyFamily && parsed.families.count != 1 ? "RequireDualStack" : "SingleStack"
+      spec.ipFamilyPolicy =
+        allowsAnyFamily && spec.ipFamilies.count != 1 ? "RequireDualStack" : "SingleStack"
     }
     if isSingle { dropSecondFamily() }
     var errors = policyConflicts
     errors += inferFromAddresses()
     if errors.isEmpty, !allowsAnyFamily { errors = unconfiguredFamilyErrors }
     guard errors.isEmpty else { return errors }
-    let requested = parsed.families
+    let requested = spec.ipFamilies
     let offered = allowsAnyFamily ? IPFamily.allCases.map(\.rawValue) : configured
     let families = requested + offered.filter { !requested.contains($0) }
-    spec["ipFamilies"] = .strings(Array(families.prefix(isSingle ? 1 : 2)))
+    spec.ipFamilies = Array(families.prefix(isSingle ? 1 : 2))
     return []
   }
 
   /// Truncates unchanged lists, so that a user only needs to set the policy.
   private mutating func dropSecondFamily() {
-    for field in ["clusterIPs", "ipFamilies"] where spec[field] == before[field] {
-      if let first = spec[field]?[0] { spec[field] = [first] }
+    for field in ["clusterIPs", "ipFamilies"] where spec.json[field] == before.json[field] {
+      if let first = spec.json[field]?[0] { spec.json[field] = [first] }
     }
   }
 
@@ -73,26 +73,26 @@ struct ServiceFamilies {
       (field: "ipFamilies", one: "IP family", many: "IP families"),
     ]
     return lists.compactMap { list in
-      let count = spec[list.field]?.array?.count
+      let count = spec.json[list.field]?.array?.count
       if isSingle, count == 2 {
         return policyError(
           "must be 'RequireDualStack' or 'PreferDualStack' when multiple \(list.many) are specified"
         )
       }
-      guard !isSingle, count == 1, before[list.field]?.array?.count == 2 else { return nil }
+      guard !isSingle, count == 1, before.json[list.field]?.array?.count == 2 else { return nil }
       return policyError("must be 'SingleStack' to release the secondary \(list.one)")
     }
   }
 
   /// Sets the families from the addresses that the user has chosen.
   private mutating func inferFromAddresses() -> [FieldError] {
-    for (index, text) in parsed.addresses.enumerated().dropFirst(parsed.families.count) {
+    for (index, text) in spec.clusterIPs.enumerated().dropFirst(spec.ipFamilies.count) {
       guard let family = IPAddress(literal: text)?.family.rawValue else { continue }
       guard configured.contains(family) else {
         let detail = "\(family) is not configured on this cluster"
-        return [.invalidSpec("clusterIPs[\(index)]", GoText.list(parsed.addresses), detail)]
+        return [.invalidSpec("clusterIPs[\(index)]", GoText.list(spec.clusterIPs), detail)]
       }
-      spec["ipFamilies"] = .strings(parsed.families + [family])
+      spec.ipFamilies.append(family)
     }
     return []
   }
@@ -102,7 +102,7 @@ struct ServiceFamilies {
     if policy == "RequireDualStack", configured.count < 2 {
       errors.append(policyError("this cluster is not configured for dual-stack services"))
     }
-    for (index, family) in parsed.families.enumerated() where !configured.contains(family) {
+    for (index, family) in spec.ipFamilies.enumerated() where !configured.contains(family) {
       errors.append(
         .invalidSpec(
           "ipFamilies[\(index)]", GoText.quoted(family), "not configured on this cluster"))

@@ -49,9 +49,9 @@ public struct ServiceRanges: Equatable, Sendable {
 
   /// Returns these ranges with those of the cluster's ServiceCIDRs.
   public func asPublished(in view: ClusterView) -> ServiceRanges {
-    let listed = view[Self.published]?.json["spec"]?["cidrs"]?.array ?? []
+    let listed = view[Self.published].map { NetworkingV1.ServiceCIDR($0).spec.cidrs } ?? []
     var ranges = self
-    ranges.ipv6 = listed.compactMap { IPRange($0.string ?? "") }.first(of: .v6)
+    ranges.ipv6 = listed.compactMap { IPRange($0) }.first(of: .v6)
     ranges.added = Self.added(in: view, includingDeleted: false)
     return ranges
   }

@@ -13,16 +13,16 @@ public enum NamespaceConsent {
   {
     guard let path = PodSecurity.podPath(in: attempt.kind) else { return }
     func annotations(in object: JSONObject) -> JSONObject? {
-      path.reduce(JSONValue.object(object)) { $0?[$1] }?["metadata"]?["annotations"]?.object
+      path.reduce(JSONValue.object(object)) { $0?[$1] }?.object?.metadata.annotations.json
     }
-    let namespace = object["metadata"]?["namespace"]?.string ?? ""
+    let namespace = object.metadata.namespace
     for annotation in annotations(in: object)?.members ?? [] {
       guard case .namespaceLabel(let label)? = ExtensionPermission(of: annotation.name),
         view[ObjectKey(.namespace, name: namespace)]?.meta.labels[label] != "true",
         annotation.value != attempt.old.flatMap({ annotations(in: $0.json) })?[annotation.name]
       else { continue }
       throw .forbidden(
-        attempt.kind, name: object["metadata"]?["name"]?.string ?? "",
+        attempt.kind, name: object.metadata.name,
         reason: "the annotation \(annotation.name) connects pods without NetworkPolicies; "
           + advice(label, namespace))
     }
@@ -36,11 +36,11 @@ public enum NamespaceConsent {
     guard ContainerControl.Exec(command).user != nil,
       case .namespaceLabel(let label)? = ExtensionPermission(of: ContainerControl.anyUserVariable)
     else { return }
-    let settings = PodSecurityChecks(.object(pod.json), under: SecurityStandard())
-    let holders = [settings.spec] + settings.containers.filter { $0["name"]?.string == name }
-    let setsIdentity = holders.contains { holder in
-      ["runAsUser", "runAsGroup"].contains { PodSecurityChecks.setting([$0], of: holder) != nil }
-    }
+    let spec = CoreV1.Pod(pod).spec
+    let setsIdentity =
+      spec.securityContext?.runAsUser != nil || spec.securityContext?.runAsGroup != nil
+      || spec.allContainers.filter { $0.name == name }.compactMap(\.securityContext)
+        .contains { $0.runAsUser != nil || $0.runAsGroup != nil }
     let labels = view[ObjectKey(.namespace, name: pod.meta.namespace)]?.meta.labels ?? [:]
     // A namespace that `keelson compose` has created belongs to the project's author.
     let isAllowed = labels[label].map { $0 == "true" } ?? (labels[projectLabel] != nil)

@@ -35,13 +35,14 @@ enum PodSecurity {
       return try validate(namespace: object, replacing: attempt.old, in: view, notes: &notes)
     }
     guard let path = podPath(in: kind) else { return }
-    let namespace = object["metadata"]?["namespace"]?.string ?? ""
+    let namespace = object.metadata.namespace
     let labels = SecurityLabels(of: view[ObjectKey(.namespace, name: namespace)], in: view)
-    guard !labels.restrictsNothing, let pod = path.reduce(JSONValue.object(object), { $0?[$1] })
+    guard !labels.restrictsNothing, let json = path.reduce(JSONValue.object(object), { $0?[$1] })
     else { return }
+    let pod = CoreV1.Pod(value: json)
     // An existing pod can still be updated, for example to remove finalizers, unless its images
     // change.
-    if kind == .pod, let old = attempt.old, images(of: pod) == images(of: .object(old.json)) {
+    if kind == .pod, let old = attempt.old, images(of: pod) == images(of: CoreV1.Pod(old)) {
       return
     }
     func violationMessage(of standard: SecurityStandard) -> String? {
@@ -54,7 +55,7 @@ enum PodSecurity {
     if kind == .pod {
       notes.auditAnnotations[SecurityLabels.prefix + "enforce-policy"] = "\(labels.enforce)"
       if let violationMessage = violationMessage(of: labels.enforce) {
-        let name = object["metadata"]?["name"]?.string ?? ""
+        let name = object.metadata.name
         throw .forbidden(kind, name: name, reason: "violates \(violationMessage)")
       }
     }
@@ -63,15 +64,15 @@ enum PodSecurity {
     }
   }
 
-  private static func images(of pod: JSONValue) -> [JSONValue?] {
-    PodSecurityChecks(pod, under: SecurityStandard()).containers.map { $0["image"] }
+  private static func images(of pod: CoreV1.Pod) -> [Bytes] {
+    pod.spec.allContainers.map { Bytes($0.image) }
   }
 
   private static func validate(
     namespace: JSONObject, replacing old: StoredObject?, in view: ClusterView,
     notes: inout AdmissionNotes
   ) throws(Rejection) {
-    let name = namespace["metadata"]?["name"]?.string ?? ""
+    let name = namespace.metadata.name
     try DefaultPodSecurity.check(namespace, replacing: old)
     let new = StoredObject(
       key: .object(ObjectKey(.namespace, name: name)), json: namespace, createRevision: 0,
@@ -122,7 +123,7 @@ enum PodSecurity {
     let pods = view.objects(.pod, in: namespace)
     var names: [String: [String]] = [:]
     for pod in pods.prefix(checkedPodsMax) {
-      let reasons = standard.violations(of: .object(pod.json), in: view).map(\.reason)
+      let reasons = standard.violations(of: CoreV1.Pod(pod), in: view).map(\.reason)
       if !reasons.isEmpty {
         names[reasons.joined(separator: ", "), default: []].append(pod.meta.name)
       }

@@ -16,18 +16,18 @@ extension PodSecurityChecks {
     ]
   }
 
-  private static func isConfining(_ profileType: JSONValue) -> Bool {
+  private static func isConfining(_ profileType: String) -> Bool {
     profileType == "RuntimeDefault" || profileType == "Localhost"
   }
 
-  private static func assignment(_ annotation: JSONObject.Member) -> String {
-    "\(annotation.name)=\(GoText.quoted(annotation.value.string ?? ""))"
+  private static func assignment(_ annotation: (name: String, value: String)) -> String {
+    "\(annotation.name)=\(GoText.quoted(annotation.value))"
   }
 
   private var appArmor: Violation? {
-    var (names, values) = setters(of: "appArmorProfile", "type") { !Self.isConfining($0) }
+    var (names, values) = setters(of: \.appArmorProfile?.type) { !Self.isConfining($0) }
     let annotated = annotations.filter { annotation in
-      let profile = annotation.value.string ?? ""
+      let profile = annotation.value
       return annotation.name.hasPrefix(AppArmorAnnotation.prefix)
         && !["", "runtime/default"].contains(profile) && !profile.hasPrefix("localhost/")
     }
@@ -40,7 +40,7 @@ extension PodSecurityChecks {
         + Self.quoted(profiles))
   }
 
-  private static let defaultCapabilities: Set<JSONValue> = [
+  private static let defaultCapabilities: Set<String> = [
     "AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD", "NET_BIND_SERVICE",
     "SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT",
   ]
@@ -53,11 +53,9 @@ extension PodSecurityChecks {
 
   /// Describes the containers that add capabilities beyond the allowed ones, or returns nil if none
   /// does.
-  func addedCapabilities(beyond allowed: Set<JSONValue>) -> String? {
-    func added(_ container: JSONValue) -> [JSONValue] {
-      (Self.setting(["capabilities", "add"], of: container)?.array ?? []).filter {
-        !allowed.contains($0)
-      }
+  func addedCapabilities(beyond allowed: Set<String>) -> String? {
+    func added(_ container: CoreV1.Container) -> [String] {
+      (container.securityContext?.capabilities?.add ?? []).filter { !allowed.contains($0) }
     }
     return containers { !added($0).isEmpty }.map {
       "\($0) must not include \(Self.quoted(Self.distinct(containers.flatMap(added)))) in "
@@ -66,24 +64,26 @@ extension PodSecurityChecks {
   }
 
   private var hostNamespaces: Violation? {
-    let shared = ["hostNetwork", "hostPID", "hostIPC"].filter { spec[$0] == true }
+    let shared = [
+      ("hostNetwork", spec.hostNetwork), ("hostPID", spec.hostPID), ("hostIPC", spec.hostIPC),
+    ].filter(\.1).map(\.0)
     guard !shared.isEmpty else { return nil }
     return Violation("host namespaces", shared.map { "\($0)=true" }.joined(separator: ", "))
   }
 
   private var hostPaths: Violation? {
-    Self.named("volume", (spec["volumes"]?.array ?? []).filter { $0["hostPath"] != nil }).map {
+    Self.named("volume", spec.volumes.filter { $0.hostPath != nil }.map(\.name)).map {
       Violation("hostPath volumes", $0)
     }
   }
 
   private var hostPorts: Violation? {
-    func ports(_ container: JSONValue) -> [JSONValue] {
-      (container["ports"]?.array ?? []).compactMap { $0["hostPort"] }.filter { $0 != 0 }
+    func ports(_ container: CoreV1.Container) -> [String] {
+      container.ports.filter { $0.hostPort != 0 }.map { String($0.hostPort) }
     }
     let users = containers.filter { !ports($0).isEmpty }
     let numbers = Self.distinct(users.flatMap(ports))
-    return Self.named("container", users).map {
+    return Self.named("container", users.map(\.name)).map {
       Violation(
         "hostPort",
         "\($0) \(users.count == 1 ? "uses" : "use") \(Self.plural("hostPort", numbers.count)) "
@@ -95,12 +95,13 @@ extension PodSecurityChecks {
   /// pod.
   private var probeHosts: Violation? {
     guard standard.minorVersion ?? KubernetesVersion.minor >= 34 else { return nil }
-    func hosts(_ container: JSONValue) -> [JSONValue] {
-      let handlers =
-        ["livenessProbe", "readinessProbe", "startupProbe"].map { container[$0] }
-        + ["postStart", "preStop"].map { container["lifecycle"]?[$0] }
-      return handlers.flatMap { [$0?["httpGet"], $0?["tcpSocket"]] }.compactMap { $0?["host"] }
-        .filter { $0 != "" }
+    func hosts(_ container: CoreV1.Container) -> [String] {
+      let probes = [container.livenessProbe, container.readinessProbe, container.startupProbe]
+      let hooks = [container.lifecycle?.postStart, container.lifecycle?.preStop]
+      let hosts =
+        probes.flatMap { [$0?.httpGet?.host, $0?.tcpSocket?.host] }
+        + hooks.flatMap { [$0?.httpGet?.host, $0?.tcpSocket?.host] }
+      return hosts.compactMap(\.self).filter { !$0.isEmpty }
     }
     return containers { !hosts($0).isEmpty }.map {
       Violation(
@@ -118,32 +119,30 @@ extension PodSecurityChecks {
 
   private var privileged: Violation? {
     mustNotSet(
-      setters(of: "privileged") { $0 == true }.names, "securityContext.privileged=true",
+      setters(of: \.privileged) { $0 == true }.names, "securityContext.privileged=true",
       reason: "privileged")
   }
 
   private var procMount: Violation? {
-    let (names, values) = setters(of: "procMount") { $0 != "Default" }
+    let (names, values) = setters(of: \.procMount) { $0 != "Default" }
     return mustNotSet(
       names, "securityContext.procMount to \(Self.quoted(Self.distinct(values)))",
       reason: "procMount")
   }
 
   private var seLinux: Violation? {
-    let allowed: [JSONValue] =
+    let allowed =
       ["", "container_t", "container_init_t", "container_kvm_t"]
       + (standard.isAtLeast(31) ? ["container_engine_t"] : [])
-    func has(_ field: String, _ options: JSONValue) -> Bool { options[field] ?? "" != "" }
-    let (names, values) = setters(of: "seLinuxOptions") {
-      !allowed.contains($0["type"] ?? "") || has("user", $0) || has("role", $0)
+    let (names, values) = setters(of: \.seLinuxOptions) {
+      !allowed.contains($0.type) || !$0.user.isEmpty || !$0.role.isEmpty
     }
     guard !names.isEmpty else { return nil }
-    let types = Self.distinct(values.compactMap { $0["type"] }.filter { !allowed.contains($0) })
+    let types = Self.distinct(values.map(\.type).filter { !allowed.contains($0) })
     var problems =
       types.isEmpty ? [] : ["\(Self.plural("type", types.count)) \(Self.quoted(types))"]
-    for field in ["user", "role"] where values.contains(where: { has(field, $0) }) {
-      problems.append("\(field) may not be set")
-    }
+    if values.contains(where: { !$0.user.isEmpty }) { problems.append("user may not be set") }
+    if values.contains(where: { !$0.role.isEmpty }) { problems.append("role may not be set") }
     return Violation(
       "seLinuxOptions",
       "\(names.joined(separator: " and ")) set forbidden securityContext.seLinuxOptions: "
@@ -151,7 +150,7 @@ extension PodSecurityChecks {
   }
 
   var seccomp: Violation? {
-    let (names, values) = setters(of: "seccompProfile", "type") { !Self.isConfining($0) }
+    let (names, values) = setters(of: \.seccompProfile?.type) { !Self.isConfining($0) }
     return mustNotSet(
       names, "securityContext.seccompProfile.type to \(Self.quoted(Self.distinct(values)))",
       reason: "seccompProfile")
@@ -160,12 +159,10 @@ extension PodSecurityChecks {
   /// Before Kubernetes 1.19, annotations chose the profile.
   private var seccompAnnotations: Violation? {
     let keys = Set(
-      containers.map {
-        "container.seccomp.security.alpha.kubernetes.io/\($0["name"]?.string ?? "")"
-      }
+      containers.map { "container.seccomp.security.alpha.kubernetes.io/\($0.name)" }
         + ["seccomp.security.alpha.kubernetes.io/pod"])
     let forbidden = annotations.filter { annotation in
-      let profile = annotation.value.string ?? ""
+      let profile = annotation.value
       return keys.contains(annotation.name) && !profile.hasPrefix("localhost/")
         && !["runtime/default", "docker/default"].contains(profile)
     }
@@ -186,14 +183,14 @@ extension PodSecurityChecks {
   ]
 
   private var sysctls: Violation? {
-    let names = (Self.setting(["sysctls"], of: spec)?.array ?? []).map { $0["name"]?.string ?? "" }
+    let names = (spec.securityContext?.sysctls ?? []).map(\.name)
       .filter { Self.safeSysctls[$0].map(standard.isAtLeast) != true }
     return names.isEmpty ? nil : Violation("forbidden sysctls", names.joined(separator: ", "))
   }
 
   private var hostProcess: Violation? {
     mustNotSet(
-      setters(of: "windowsOptions", "hostProcess") { $0 == true }.names,
+      setters(of: \.windowsOptions?.hostProcess) { $0 == true }.names,
       "securityContext.windowsOptions.hostProcess=true", reason: "hostProcess")
   }
 
@@ -203,7 +200,7 @@ extension PodSecurityChecks {
       return Violation(
         "host process", "pod must not use a RuntimeClass with the handler \"process\"")
     }
-    return containers { $0["image"] == "none" }.map {
+    return containers { $0.image == "none" }.map {
       Violation("host process", "\($0) must not use the image \"none\"")
     }
   }

@@ -1,10 +1,11 @@
 import JSON
+import Objects
 
 /// The restricted level, which also requires a pod to drop the privileges that it does not need.
 extension PodSecurityChecks {
   var restricted: [Violation?] {
     // Windows pods cannot have Linux settings, and are exempt from them since 1.25.
-    let isLinux = spec["os"]?["name"] != "windows" || !standard.isAtLeast(25)
+    let isLinux = spec.os?.name != "windows" || !standard.isAtLeast(25)
     return [
       isLinux && standard.isAtLeast(8) ? privilegeEscalation : nil,
       isLinux && standard.isAtLeast(22) ? undroppedCapabilities : nil, volumeTypes,
@@ -15,7 +16,7 @@ extension PodSecurityChecks {
   }
 
   private var privilegeEscalation: Violation? {
-    containers { Self.setting(["allowPrivilegeEscalation"], of: $0) != false }.map {
+    containers { $0.securityContext?.allowPrivilegeEscalation != false }.map {
       Violation(
         "allowPrivilegeEscalation != false",
         "\($0) must set securityContext.allowPrivilegeEscalation=false")
@@ -23,9 +24,7 @@ extension PodSecurityChecks {
   }
 
   private var undroppedCapabilities: Violation? {
-    let notDropping = containers {
-      Self.setting(["capabilities", "drop"], of: $0)?.array?.contains("ALL") != true
-    }
+    let notDropping = containers { $0.securityContext?.capabilities?.drop.contains("ALL") != true }
     let details = [
       notDropping.map { "\($0) must set securityContext.capabilities.drop=[\"ALL\"]" },
       addedCapabilities(beyond: ["NET_BIND_SERVICE"]),
@@ -40,12 +39,12 @@ extension PodSecurityChecks {
   ]
 
   private var volumeTypes: Violation? {
-    let volumes = (spec["volumes"]?.array ?? []).filter { volume in
-      !Self.allowedVolumeTypes.contains { volume[$0] != nil }
+    let volumes = spec.volumes.filter { volume in
+      !Self.allowedVolumeTypes.contains { volume.json[$0] != nil }
     }
     let types = Self.distinct(
-      volumes.map { .string($0.object?.members.first { $0.name != "name" }?.name ?? "unknown") })
-    return Self.named("volume", volumes).map {
+      volumes.map { $0.json.members.first { $0.name != "name" }?.name ?? "unknown" })
+    return Self.named("volume", volumes.map(\.name)).map {
       Violation(
         "restricted volume types",
         "\($0) \(volumes.count == 1 ? "uses" : "use") "
@@ -55,26 +54,28 @@ extension PodSecurityChecks {
 
   private var nonRoot: Violation? {
     let reason = "runAsNonRoot != true"
-    let explicit = setters(of: "runAsNonRoot") { $0 == false }.names
+    let explicit = setters(of: \.runAsNonRoot) { $0 == false }.names
     return mustNotSet(explicit, "securityContext.runAsNonRoot=false", reason: reason)
-      ?? missing(["runAsNonRoot"], "securityContext.runAsNonRoot=true", reason: reason)
+      ?? missing(\.runAsNonRoot, "securityContext.runAsNonRoot=true", reason: reason)
   }
 
   private var rootUser: Violation? {
-    mustNotSet(setters(of: "runAsUser") { $0 == 0 }.names, "runAsUser=0", reason: "runAsUser=0")
+    mustNotSet(setters(of: \.runAsUser) { $0 == 0 }.names, "runAsUser=0", reason: "runAsUser=0")
   }
 
   private var missingSeccomp: Violation? {
     missing(
-      ["seccompProfile", "type"],
+      \.seccompProfile?.type,
       "securityContext.seccompProfile.type to \"RuntimeDefault\" or \"Localhost\"",
       reason: "seccompProfile")
   }
 
   /// Returns a violation if a setting is missing. A container without it inherits the pod's.
-  private func missing(_ path: [String], _ setting: String, reason: String) -> Violation? {
-    guard Self.setting(path, of: spec) == nil else { return nil }
-    return containers { Self.setting(path, of: $0) == nil }.map {
+  private func missing<Value>(
+    _ field: (CoreV1.SecurityContext) -> Value?, _ setting: String, reason: String
+  ) -> Violation? {
+    guard field(podContext) == nil else { return nil }
+    return containers { $0.securityContext.flatMap(field) == nil }.map {
       Violation(reason, "pod or \($0) must set \(setting)")
     }
   }

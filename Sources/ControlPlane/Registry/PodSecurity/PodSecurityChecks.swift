@@ -1,14 +1,15 @@
 import Base
 import JSON
+import Objects
 
 /// The parts of a pod that the Pod Security Standards check. Each control is a property that is nil
 /// if the pod complies.
 struct PodSecurityChecks {
   let standard: SecurityStandard
-  let spec: JSONValue
-  let annotations: [JSONObject.Member]
+  let spec: CoreV1.PodSpec
+  let annotations: [(name: String, value: String)]
   /// The init containers come first, and the ephemeral containers last.
-  let containers: [JSONValue]
+  let containers: [CoreV1.Container]
   /// The handler of the pod's RuntimeClass, or nil if it names none.
   var runtimeHandler: String?
 
@@ -24,44 +25,43 @@ struct PodSecurityChecks {
     var description: String { "\(reason) (\(detail))" }
   }
 
-  init(_ pod: JSONValue, under standard: SecurityStandard) {
+  init(_ pod: CoreV1.Pod, under standard: SecurityStandard) {
     self.standard = standard
-    spec = pod["spec"] ?? [:]
-    annotations = pod["metadata"]?["annotations"]?.object?.members ?? []
-    containers = ["initContainers", "containers", "ephemeralContainers"].flatMap {
-      pod["spec"]?[$0]?.array ?? []
-    }
+    spec = pod.spec
+    annotations = pod.metadata.annotations.entries
+    containers = spec.allContainers
   }
 
   /// Whether the standard exempts the pod from some controls, because it has a user namespace.
-  var isRelaxedForUserNamespace: Bool { spec["hostUsers"] == false && standard.isAtLeast(35) }
+  var isRelaxedForUserNamespace: Bool { spec.hostUsers == false && standard.isAtLeast(35) }
 
-  static func setting(_ path: [String], of holder: JSONValue) -> JSONValue? {
-    path.reduce(holder["securityContext"]) { $0?[$1] }
-  }
+  /// The pod's security context, viewed as a container's so that both can be checked alike.
+  var podContext: CoreV1.SecurityContext { .init(value: spec.securityContext?.value) }
 
   /// Lists the containers that meet the condition, as `containers "a", "b"`, or returns nil if none
   /// does.
-  func containers(where isForbidden: (JSONValue) -> Bool) -> String? {
-    Self.named("container", containers.filter(isForbidden))
+  func containers(where isForbidden: (CoreV1.Container) -> Bool) -> String? {
+    Self.named("container", containers.filter(isForbidden).map(\.name))
   }
 
   /// Finds where a field of `securityContext` has a forbidden value. The names are `pod` and
   /// `containers "a", "b"`.
-  func setters(of path: String..., where isForbidden: (JSONValue) -> Bool) -> (
-    names: [String], values: [JSONValue]
-  ) {
-    func forbiddenValue(_ holder: JSONValue) -> JSONValue? {
-      guard let value = Self.setting(path, of: holder), isForbidden(value) else { return nil }
-      return value
+  func setters<Value>(
+    of field: (CoreV1.SecurityContext) -> Value?, where isForbidden: (Value) -> Bool
+  ) -> (names: [String], values: [Value]) {
+    func forbiddenValue(_ context: CoreV1.SecurityContext?) -> Value? {
+      context.flatMap(field).flatMap { isForbidden($0) ? $0 : nil }
     }
-    let names = [forbiddenValue(spec).map { _ in "pod" }, containers { forbiddenValue($0) != nil }]
-    return (names.compactMap(\.self), ([spec] + containers).compactMap(forbiddenValue))
+    let names = [
+      forbiddenValue(podContext).map { _ in "pod" },
+      containers { forbiddenValue($0.securityContext) != nil },
+    ]
+    let contexts = [podContext] + containers.compactMap(\.securityContext)
+    return (names.compactMap(\.self), contexts.compactMap(forbiddenValue))
   }
 
-  static func named(_ noun: String, _ items: [JSONValue]) -> String? {
-    guard !items.isEmpty else { return nil }
-    return "\(plural(noun, items.count)) \(quoted(items.map { $0["name"]?.string ?? "" }))"
+  static func named(_ noun: String, _ names: [String]) -> String? {
+    names.isEmpty ? nil : "\(plural(noun, names.count)) \(quoted(names))"
   }
 
   static func plural(_ noun: String, _ count: Int) -> String { count == 1 ? noun : noun + "s" }
@@ -70,7 +70,5 @@ struct PodSecurityChecks {
     texts.map { "\"\($0)\"" }.joined(separator: ", ")
   }
 
-  static func distinct(_ values: [JSONValue]) -> [String] {
-    Set(values.map { $0.string ?? $0.text() }).sorted()
-  }
+  static func distinct(_ values: [String]) -> [String] { Set(values).sorted() }
 }

@@ -17,11 +17,11 @@ struct SecurityStandard: Equatable, CustomStringConvertible {
   func isAtLeast(_ minor: Int) -> Bool { minorVersion ?? .max >= minor }
 
   /// Returns the violations of a pod or pod template, in Kubernetes' order.
-  func violations(of pod: JSONValue, in view: ClusterView) -> [PodSecurityChecks.Violation] {
+  func violations(of pod: CoreV1.Pod, in view: ClusterView) -> [PodSecurityChecks.Violation] {
     guard level != .privileged else { return [] }
     var pod = PodSecurityChecks(pod, under: self)
-    pod.runtimeHandler = pod.spec["runtimeClassName"]?.string.map { name in
-      view[ObjectKey(.runtimeClass, name: name)]?.json["handler"]?.string ?? name
+    pod.runtimeHandler = pod.spec.runtimeClassName.map { name in
+      view[ObjectKey(.runtimeClass, name: name)].map { NodeV1.RuntimeClass($0).handler } ?? name
     }
     return (pod.baseline + (level == .restricted ? pod.restricted : [])).compactMap(\.self)
   }
@@ -40,7 +40,7 @@ struct SecurityLabels {
   /// Parses the labels of a namespace. An invalid level, which an earlier release may have stored,
   /// enforces `restricted` and has no effect in the other modes.
   init(of namespace: StoredObject?, in view: ClusterView) {
-    var labels = namespace?.json["metadata"]?["labels"]?.object ?? JSONObject()
+    var labels = namespace?.json.metadata.labels.json ?? JSONObject()
     if labels[Self.prefix + "enforce"] == nil, namespace?.isSystemNamespace == false,
       DefaultPodSecurity.isSet(in: view)
     {

@@ -15,7 +15,7 @@ struct CertificateChecker: HistoryChecker {
     else { return nil }
     let (name, old) = (stored.meta.name, SigningRequest(stored.json))
     guard let new = change.new.map({ SigningRequest($0.json) }) else {
-      let decided = old.conditions.last?["lastUpdateTime"]?.string.flatMap(WallTime.init(rfc3339:))
+      let decided = old.conditions.last?.lastUpdateTime
       let seconds = decided.map { (moment.at.wall.milliseconds - $0.milliseconds) / 1000 } ?? 0
       // The clock of a process is up to half a second ahead.
       return seconds < 3599 ? "\(name) is removed \(seconds) s after its decision" : nil

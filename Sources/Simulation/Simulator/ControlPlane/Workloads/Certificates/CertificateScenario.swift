@@ -59,7 +59,7 @@ struct CertificateScenario: WorkloadScenario {
   func differences(in cluster: ControlCluster) -> [String] {
     let found = cluster.view.objects(.certificateSigningRequest).map { stored in
       let request = SigningRequest(stored.json)
-      let fields = [stored.meta.name] + request.conditions.compactMap { $0["type"]?.string }
+      let fields = [stored.meta.name] + request.conditions.map(\.type)
       return fields.joined(separator: " ") + (request.certificate.isEmpty ? "" : " issued")
     }
     let expected = [
