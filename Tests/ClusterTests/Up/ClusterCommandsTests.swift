@@ -137,7 +137,7 @@ import Testing
     name: String, arguments: [String]
   ) {
     let table = ProcessTable(rows: [.init(name: name, arguments: arguments)], program: nil)
-    #expect(throws: ProcessTable.Failure.invalid(field: "processes")) {
+    #expect(throws: ClusterFileError.invalid(field: "processes")) {
       try ProcessTable(decoding: table.encoded)
     }
   }

@@ -70,7 +70,7 @@ import Testing
   ) throws {
     var json = try #require(try JSONValue(parsing: ClusterPlan.singleHost().encoded).object)
     json[field] = try JSONValue(parsing: Bytes(value))
-    #expect(throws: ClusterPlan.Failure.invalid(field: field)) {
+    #expect(throws: ClusterFileError.invalid(field: field)) {
       try ClusterPlan(decoding: Bytes(JSONValue.object(json).text()))
     }
   }
@@ -123,7 +123,7 @@ import Testing
   @Test func `a host whose pod range is outside the cluster's range is rejected`() {
     var host = Host.sample(1)
     host.podRangeIndex = 256
-    #expect(throws: ClusterPlan.Failure.self) {
+    #expect(throws: ClusterFileError.self) {
       try ClusterPlan(decoding: ClusterPlan.of(host, servers: []).encoded)
     }
   }
